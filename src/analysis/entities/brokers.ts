@@ -1,8 +1,11 @@
 // entities/ resolves the addresses, topic ids and group ids that the model stores. Once for each query, it creates one object for each
-// Broker (this file), Topic (topics.ts) and Group (groups.ts) of each cluster. So `===` means "the same one in the same cluster".
+// Broker (this file), Topic and Partition (topics.ts) and Group (groups.ts) of each cluster. So `===` means "the same one in the same
+// cluster".
 //
-// Rules work with these objects, and the linter keeps them from resolving an address or a topic id themselves (biome.entities.grit).
-// access.ts says which ACLs and quotas were set at a given time.
+// It then gives inference, rules and queries the facts of the model with these objects in place of names: flows and partition logs
+// (topics.ts), committed offsets (offsets.ts), fetch positions (positions.ts), errors (failures.ts), admin operations (operations.ts) and
+// others. The linter keeps rules from resolving a name or an address themselves (biome.entities.grit). access.ts says which ACLs and quotas
+// were set at a given time.
 
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';

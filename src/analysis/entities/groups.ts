@@ -1,15 +1,19 @@
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
+import type { PartitionEvent } from '../model/traffic-events.ts';
 import { clusterIdOf } from './brokers.ts';
 import { interned } from './interned.ts';
 
 /** A consumer, share or Streams group of one cluster. One object for each. */
 export class Group {
+  /** Unique in a query, for keys of maps. */
+  readonly serial: number;
   readonly id: string;
   /** Null unless the capture has several clusters. */
   readonly clusterId: string | null;
 
-  constructor(id: string, clusterId: string | null) {
+  constructor(serial: number, id: string, clusterId: string | null) {
+    this.serial = serial;
     this.id = id;
     this.clusterId = clusterId;
   }
@@ -20,5 +24,19 @@ const groups = derived(() => new Map<string, Group>());
 /** The group that a message to or from a server named. */
 export function groupAt(cluster: Cluster, id: string, server: Server): Group {
   const clusterId = clusterIdOf(cluster, server);
-  return interned(groups(cluster), JSON.stringify([id, clusterId]), () => new Group(id, clusterId));
+  const all = groups(cluster);
+  return interned(all, clusterId === null ? `-${id}` : JSON.stringify([id, clusterId]), () => new Group(all.size, id, clusterId));
+}
+
+/** The group in which the sender of a request reads its topic; null where the capture shows none or several. */
+export function groupOfReader(cluster: Cluster, { origin, topic }: Pick<PartitionEvent, 'origin' | 'topic'>): Group | null {
+  const id = cluster.groups.groupOf(origin.client, topic, origin.server);
+  return id === null ? null : groupAt(cluster, id, origin.server);
+}
+
+/** The requests that were rejected because another client had taken over their id. `group` is null for a transactional id. */
+export function fencingsOf(cluster: Cluster) {
+  return Array.from(cluster.exclusiveIds.fencings.values(), (fencing) => {
+    return { ...fencing, group: fencing.group === null ? null : groupAt(cluster, fencing.group, fencing.origin.server) };
+  });
 }

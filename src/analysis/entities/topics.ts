@@ -1,25 +1,31 @@
 import { indexed, unique } from '../../base/collections.ts';
-import { elapsed } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
-import type { Failure } from '../model/errors.ts';
 import type { Server } from '../model/server.ts';
+import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../model/small-index.ts';
 import type { PartitionState } from '../model/topics.ts';
-import type { PartitionLog } from '../model/traffic.ts';
-import { PROPAGATION_MILLIS } from '../timings.ts';
-import { mayBeOneCluster } from './brokers.ts';
+import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/traffic.ts';
+import type { PartitionEvent } from '../model/traffic-events.ts';
+import { type Broker, brokerWithId, clusterIdOf } from './brokers.ts';
+import { type Group, groupAt, groupOfReader } from './groups.ts';
 import { interned } from './interned.ts';
-import { committedOffsetsOf, flowsOf } from './traffic.ts';
+import { joinFlows, joinLogs, merged } from './traffic.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. One object for each. */
 export class Topic {
+  /** Unique in a query, for keys of maps. */
+  readonly serial: number;
   /** The topic's name, or its id if {@link isUnnamed}. */
   readonly name: string;
+  /** Null unless the capture has several clusters. */
+  readonly clusterId: string | null;
   readonly #cluster: Cluster;
   readonly #seenAt: Server;
-  #partitions: Map<number, Partition> | null = null;
+  #partitions: SmallIndex<Partition> = NO_ITEMS;
 
-  constructor(cluster: Cluster, name: string, seenAt: Server) {
+  constructor(cluster: Cluster, serial: number, name: string, seenAt: Server) {
+    this.serial = serial;
     this.name = name;
+    this.clusterId = clusterIdOf(cluster, seenAt);
     this.#cluster = cluster;
     this.#seenAt = seenAt;
   }
@@ -29,9 +35,17 @@ export class Topic {
     return this.#cluster.traffic.isId(this.name);
   }
 
-  /** No message gave its id, so a topic that the capture has only by its id may be this one. */
-  get hasUnknownId(): boolean {
-    return this.#cluster.topics.id(this.name, this.#seenAt) === null;
+  /** Its latest id. If that is null, a topic that the capture has only by its id may be this one. */
+  get id(): string | null {
+    return this.isUnnamed ? this.name : this.#cluster.topics.id(this.name, this.#seenAt);
+  }
+
+  /**
+   * The topic itself or, if the capture has only its id, a guess at the same topic by name: a consumer that fetches one topic by id and
+   * commits one by name means the same topic. Use it to relate facts, and never print it.
+   */
+  get likely(): Topic {
+    return likelyTopics(this.#cluster).get(this) ?? this;
   }
 
   get partitionCount(): number | null {
@@ -43,9 +57,16 @@ export class Topic {
     return this.#cluster.topics.replicasOf(this.name, this.#seenAt);
   }
 
+  /** What each client wrote to the topic, or read from it. */
+  get flows(): readonly Flow[] {
+    return flowsByTopic(this.#cluster).get(this) ?? [];
+  }
+
   partition(index: number): Partition {
-    this.#partitions ??= new Map();
-    return interned(this.#partitions, index, () => ({ topic: this, index }));
+    for (const known of candidates(this.#partitions, index)) if (known.index === index) return known;
+    const partition = new Partition(this.#cluster, this, index);
+    this.#partitions = withItem(this.#partitions, partition, (each) => each.index);
+    return partition;
   }
 
   /** The latest leader and ISR of a partition. */
@@ -53,98 +74,136 @@ export class Topic {
     return this.#cluster.topics.partition(this.name, partition, this.#seenAt);
   }
 
-  /** Unique for each topic, for composite keys. */
-  toString(): string {
-    return this.#cluster.topics.key(this.name, this.#seenAt);
-  }
-
-  toJSON(): string {
-    return this.toString();
+  /** For `grouped`. */
+  toJSON(): number {
+    return this.serial;
   }
 }
 
-/** A partition of a topic. There is one object for each, so `===` compares them. */
-export interface Partition {
+/** A partition of a topic. One object for each. */
+export class Partition {
   readonly topic: Topic;
   readonly index: number;
+  readonly #cluster: Cluster;
+
+  constructor(cluster: Cluster, topic: Topic, index: number) {
+    this.topic = topic;
+    this.index = index;
+    this.#cluster = cluster;
+  }
+
+  /** The same partition of {@link Topic.likely}. */
+  get likely(): Partition {
+    return this.topic.likely.partition(this.index);
+  }
+
+  /** Null if it has none, or if the capture doesn't show it. */
+  get leader(): Broker | null {
+    const state = this.topic.stateOf(this.index);
+    return state === undefined || state.leader < 0 ? null : brokerWithId(this.#cluster, state.leader, state.server);
+  }
+
+  /** Its traffic at all brokers; undefined if it had none. */
+  get log(): PartitionLog | undefined {
+    return logsOf(this.#cluster).get(this);
+  }
+
+  /** Its high watermark as each server showed it, under any name or id that the topic may have. */
+  get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark'>[] {
+    const keys = new Set([this.topic, this.topic.likely].flatMap(({ name, id }) => [name, id ?? name]));
+    return [...keys].flatMap((key) => this.#cluster.traffic.logsOf(key, this.index));
+  }
 }
 
-const topics = derived(() => new Map<string, Topic>());
+const topics = derived(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Topic>>() }));
 
 /** The topic that a message to or from a server gave by its name or its id. */
 export function topicAt(cluster: Cluster, nameOrId: string, server: Server): Topic {
+  const all = topics(cluster);
   const name = cluster.topics.name(nameOrId);
-  return interned(topics(cluster), cluster.topics.key(name, server), () => new Topic(cluster, name, server));
+  const byName = interned(all.byCluster, clusterIdOf(cluster, server), () => new Map<string, Topic>());
+  return interned(byName, name, () => new Topic(cluster, all.count++, name, server));
 }
 
-const likelyNames = derived((cluster) => {
-  const names = new Map<string, string>();
-  const unnamed = flowsOf(cluster).filter(({ role, topic }) => role === 'consumer' && cluster.traffic.isId(topic));
-  const commits = indexed(
-    committedOffsetsOf(cluster).filter(({ topic }) => cluster.topics.id(topic) === null),
-    ({ committer }) => committer?.client,
-  );
-  for (const [client, flows] of indexed(unnamed, ({ origin }) => origin.client)) {
-    const [name, ...others] = unique(commits.get(client) ?? [], ({ topic }) => topic);
-    if (name !== undefined && others.length === 0 && flows.length === 1) names.set(flows[0].topic, name);
+/** A fact of the model, with entities in place of its topic's name and its partition's index. */
+export type InPartition<Fact> = Readonly<Omit<Fact, 'topic' | 'partition'>> & { readonly topic: Topic; readonly partition: Partition };
+
+export function inPartition<Event extends PartitionEvent>(cluster: Cluster, event: Event): InPartition<Event> {
+  const topic = topicAt(cluster, event.topic, event.origin.server);
+  return { ...event, topic, partition: topic.partition(event.partition) };
+}
+
+/** What one client wrote to one topic, or read from it. */
+export interface Flow extends Readonly<Omit<StoredFlow, 'topic'>> {
+  readonly topic: Topic;
+  /** Null for producers and followers, and where the capture shows no group or several. */
+  readonly group: Group | null;
+}
+
+/** One flow for each client, topic and role. `traffic` may be the counts of only those exchanges that match a filter. */
+export function flowsOf(cluster: Cluster, traffic = cluster.traffic): readonly Flow[] {
+  if (traffic === cluster.traffic) return allFlows(cluster);
+  // A share group may be named only in exchanges that the filter left out.
+  const groups = new Map(allFlows(cluster).map((flow) => [keyOfFlow(flow), flow.group]));
+  return resolvedFlows(cluster, traffic).map((flow) => ({ ...flow, group: groups.get(keyOfFlow(flow)) ?? flow.group }));
+}
+
+const allFlows = derived((cluster) => resolvedFlows(cluster, cluster.traffic));
+const flowsByTopic = derived((cluster) => indexed(allFlows(cluster), ({ topic }) => topic));
+
+/** What each client wrote and read. */
+export const flowsByClient = derived((cluster) => indexed(allFlows(cluster), ({ origin }) => origin.client));
+
+function resolvedFlows(cluster: Cluster, traffic: Cluster['traffic']): Flow[] {
+  const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
+  const resolved = stored.map((flow): Flow => {
+    const { origin, role, topic, shareGroup } = flow;
+    const group =
+      shareGroup !== null ? groupAt(cluster, shareGroup, origin.server) : role === 'consumer' ? groupOfReader(cluster, flow) : null;
+    return { ...flow, topic: topicAt(cluster, topic, origin.server), group };
+  });
+  return [...merged(resolved, keyOfFlow, joinFlows).values()];
+}
+
+function keyOfFlow({ origin, role, topic }: Flow): string {
+  return `${origin.client.serial} ${role} ${topic.serial}`;
+}
+
+/** What went into a partition and out of it, at all brokers of its cluster. */
+export type PartitionLog = InPartition<StoredLog>;
+
+/** The partitions that had traffic. `traffic` may be the counts of only those exchanges that match a filter. */
+export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap<Partition, PartitionLog> {
+  return interned(knownLogs(cluster), traffic, () => {
+    const stored = [...traffic.topics()].flatMap(({ logs }) => itemsOf(logs));
+    const resolved = stored.map((log): PartitionLog => {
+      const topic = topicAt(cluster, log.topic, log.server);
+      return { ...log, topic, partition: topic.partition(log.partition) };
+    });
+    return merged(resolved, ({ partition }) => partition, joinLogs);
+  });
+}
+
+const knownLogs = derived(() => new Map<Cluster['traffic'], Map<Partition, PartitionLog>>());
+
+const likelyTopics = derived((cluster) => {
+  const likely = new Map<Topic, Topic>();
+  const unnamed = allFlows(cluster).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
+  if (unnamed.length === 0) return likely;
+  const commits = indexed(cluster.offsets.all(), ({ committer }) => committer?.client);
+  for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ origin }) => origin.client)) {
+    const committed = unique(commits.get(client) ?? [], ({ topic, server }) => topicAt(cluster, topic, server));
+    const [topic, ...others] = committed.filter(({ id }) => id === null);
+    if (topic !== undefined && others.length + otherFlows.length === 0) likely.set(flow.topic, topic);
   }
-  return names;
+  return likely;
 });
-
-/**
- * The name of a topic, guessed where the capture has only its id: a consumer that fetches one topic by id and commits one by name
- * means the same topic. Use it to relate facts, and never print it.
- */
-export function likelyName(cluster: Cluster, nameOrId: string): string {
-  return likelyNames(cluster).get(nameOrId) ?? cluster.topics.name(nameOrId);
-}
-
-/** The topic with the {@link likelyName}. */
-export function likelyTopicAt(cluster: Cluster, nameOrId: string, server: Server): Topic {
-  return topicAt(cluster, likelyName(cluster, nameOrId), server);
-}
 
 /**
  * Guesses which candidate belongs to `topic`, where one of the two has the topic's name and the other only its id. The caller passes only
  * candidates that match in everything else that is known, such as broker, partition and offset. Undefined unless exactly one fits.
  */
-export function guessByTopic<Item>(topic: Topic, candidates: readonly Item[], topicOf: (item: Item) => Topic): Item | undefined {
-  const [item, ...others] = candidates.filter((each) => topicOf(each).isUnnamed !== topic.isUnnamed);
+export function guessByTopic<Item extends { readonly topic: Topic }>(topic: Topic, items: readonly Item[]): Item | undefined {
+  const [item, ...others] = items.filter((each) => each.topic.isUnnamed !== topic.isUnnamed);
   return others.length === 0 ? item : undefined;
-}
-
-/** A partition as each server showed it, under the topic's id and under its {@link likelyName}. */
-export function logsByServer(cluster: Cluster, nameOrId: string, partition: number, seenAt: Server): PartitionLog[] {
-  const name = likelyName(cluster, nameOrId);
-  return [...new Set([nameOrId, name, cluster.topics.id(name, seenAt) ?? name].flatMap((key) => cluster.traffic.logsOf(key, partition)))];
-}
-
-/** The topic that an error was for; null if it was for something else. */
-export function topicOfFailure(cluster: Cluster, { resource, origin }: Failure): Topic | null {
-  return resource?.typeName === 'TOPIC' ? topicAt(cluster, resource.name, origin.server) : null;
-}
-
-/** The error was for a topic id whose name isn't in the capture. */
-export function isForUnnamedTopic({ topics }: Cluster, { resource }: Failure): boolean {
-  return resource?.isId === true && topics.name(resource.name) === resource.name;
-}
-
-const clientAndError = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
-
-const failuresWithNames = derived((cluster) =>
-  indexed(
-    cluster.errors.all().filter((each) => each.resource?.typeName === 'TOPIC' && !isForUnnamedTopic(cluster, each)),
-    clientAndError,
-  ),
-);
-
-/**
- * Guesses which topic an error for a bare topic id was for, by the same errors that the client got for a name at the same moment.
- * A consumer of a deleted topic fetches it by id, for example, and commits its offsets by name.
- */
-export function sameErrorsByName(cluster: Cluster, failure: Failure): Failure[] {
-  return (failuresWithNames(cluster).get(clientAndError(failure)) ?? []).filter(
-    ({ first, origin }) =>
-      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(cluster, origin.server, failure.origin.server),
-  );
 }

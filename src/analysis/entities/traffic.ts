@@ -10,13 +10,13 @@ import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from '../m
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import { clusterIdOf } from './brokers.ts';
 
-// Traffic as rules and queries see it: topics have their names where these are known, and the entries of a cluster's brokers are merged.
-// Only entries that have to be renamed or merged are copied.
+// The model counts traffic by server, and by the name or id that messages give a topic. This file merges the entries that turn out to be
+// of the same topic or partition.
 
-/** A group's committed offset in one partition. {@link logOf} finds that partition. */
+/** @deprecated Use CommittedOffset of offsets.ts. */
 export type CommittedOffset = Readonly<GroupOffset>;
 
-/** One flow for each client, topic and role. */
+/** @deprecated Use flowsOf of topics.ts. */
 export const flowsOf = derived((cluster): readonly Flow[] => {
   const flows = [...cluster.traffic.topics()].flatMap((traffic) => itemsOf(traffic.flows));
   const late = lateNames(cluster, flows);
@@ -38,7 +38,7 @@ export function codecsText(codecs: number): string | null {
   return [...compressionTypes].flatMap(([code, name]) => ((codecs >> code) & 1 ? name.toLowerCase() : [])).join() || null;
 }
 
-/** One entry for each partition of each cluster. */
+/** @deprecated Use logsOf of topics.ts. */
 export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()].flatMap(itemsOf));
 
 /** A partition by the name or id of its topic. If the capture has several clusters, `server` selects one. */
@@ -52,7 +52,7 @@ export function logOf(cluster: Cluster, { topic, partition, server }: CommittedO
   return partitionOf(cluster, topic, partition, server);
 }
 
-/** The committed offsets, one for each group and partition. */
+/** @deprecated Use committedOffsetsOf of offsets.ts, and the lag functions there. */
 export const committedOffsetsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
   /** The coordinator of each group; null if it had several. */
@@ -66,7 +66,7 @@ export const committedOffsetsOf = derived((cluster): readonly CommittedOffset[] 
 });
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */
-export function isInDoubt({ commits, unsettledCommits }: CommittedOffset): boolean {
+export function isInDoubt({ commits, unsettledCommits }: Counts<GroupOffset>): boolean {
   return unsettledCommits > (commits > 0 ? 1 : 0);
 }
 
@@ -188,7 +188,25 @@ function later(one: Origin | null, other: Origin | null): Origin | null {
   return one === null || (other !== null && isAfter(other.last, one.last)) ? other : one;
 }
 
-function joinFlows(one: Flow, other: Flow): Flow {
+/** Merges the items that have the same key. The result is in the order of the first item of each key. */
+export function merged<Item, Key>(
+  items: readonly Item[],
+  keyOf: (item: Item) => Key,
+  join: (one: Item, other: Item) => Item,
+): Map<Key, Item> {
+  const result = new Map<Key, Item>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const known = result.get(key);
+    result.set(key, known === undefined ? item : join(known, item));
+  }
+  return result;
+}
+
+/** The counts of a fact, without what it is about. */
+type Counts<Fact> = Omit<Fact, 'topic' | 'partition' | 'group'>;
+
+export function joinFlows<Item extends Counts<Flow>>(one: Item, other: Item): Item {
   const errors = new Map(one.errors);
   for (const [code, count] of other.errors ?? []) errors.set(code, count + (errors.get(code) ?? 0));
   return {
@@ -210,7 +228,7 @@ function joinFlows(one: Flow, other: Flow): Flow {
   };
 }
 
-function joinLogs(one: PartitionLog, other: PartitionLog): PartitionLog {
+export function joinLogs<Item extends Counts<PartitionLog>>(one: Item, other: Item): Item {
   const highWatermark = one.highWatermark.joined(other.highWatermark);
   const latest = highWatermark.seen === one.highWatermark.seen ? one : other;
   return {
@@ -230,7 +248,7 @@ function joinLogs(one: PartitionLog, other: PartitionLog): PartitionLog {
   };
 }
 
-function joinCommittedOffsets(one: CommittedOffset, other: CommittedOffset): CommittedOffset {
+export function joinCommittedOffsets<Item extends Counts<GroupOffset>>(one: Item, other: Item): Item {
   const latest = later(one.committer, other.committer) === one.committer ? one : other;
   const { unsettledCommits } = [one, other].find(isInDoubt) ?? latest;
   return { ...latest, committed: one.committed.joined(other.committed), commits: one.commits + other.commits, unsettledCommits };

@@ -1,10 +1,12 @@
+import { unique } from '../../base/collections.ts';
 import type { FindingCode } from '../../contract/findings.ts';
 import type { Message } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import type { Broker } from '../entities/brokers.ts';
+import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
+import { type AnyResource, namedResource } from '../entities/resources.ts';
 import type { Topic } from '../entities/topics.ts';
 import { spanOf } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
@@ -18,7 +20,7 @@ import type { Harm } from './harm.ts';
 //
 // - A rule reports the harm that it observed, not a severity. link.ts puts symptoms under their causes, and a cause is a problem if it or
 //   any of its symptoms has harm. harm.ts ranks the kinds of harm.
-// - Before a rule claims that something did not happen, it asks coverage.ts whether the capture would have shown it.
+// - Before a rule claims that something did not happen, it asks inference/coverage.ts whether the capture would have shown it.
 // - peers.ts compares clients that fail with one that succeeds. Each rule decides which clients are comparable.
 // - A finding is data until render.ts builds its title and text, for the terminal, NDJSON, the page and `--redact` alike.
 // - A sentence is a `Message` (contract/message.ts): our own words, and typed values from the capture. `--redact` replaces the values,
@@ -101,8 +103,15 @@ export function sentBy({ client, endpoint, server, principal }: Origin): Pick<Fi
   return { client: endpoint, server, clientId: client.id, principal };
 }
 
-export function aboutResource({ typeName, name }: NamedResource): Pick<Finding, 'resourceTypeName' | 'resourceName'> {
+/** The fields of a finding that name its resource in the output row. */
+export function aboutResource(resource: AnyResource): Pick<Finding, 'resourceTypeName' | 'resourceName'> {
+  const { typeName, name } = namedResource(resource);
   return { resourceTypeName: typeName, resourceName: name };
+}
+
+/** Servers with their brokers, for a finding's `about`. */
+export function atServers(cluster: Cluster, servers: readonly Server[]): Required<Pick<About, 'brokers' | 'servers'>> {
+  return { brokers: unique(servers, (server) => brokerAt(cluster, server)), servers };
 }
 
 /** The first packet of the latest of these requests, for use as a finding's `proof`. */

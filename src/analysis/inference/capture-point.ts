@@ -1,7 +1,8 @@
 import { indexed } from '../../base/collections.ts';
 import { isLoopback } from '../../contract/address.ts';
 import { brokerAt, brokerCount } from '../entities/brokers.ts';
-import { committedOffsetsOf, flowsOf } from '../entities/traffic.ts';
+import { committedOffsetsOf } from '../entities/offsets.ts';
+import { flowsOf } from '../entities/topics.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
 

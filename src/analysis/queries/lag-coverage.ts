@@ -1,87 +1,35 @@
-import { indexed, maxOf } from '../../base/collections.ts';
-import { clusterIdOf } from '../entities/brokers.ts';
-import { type CommittedOffset, committedOffsetsOf, flowsOf, lagSums } from '../entities/traffic.ts';
-import { isCapturedAtCoordinator } from '../inference/consumers/commit-coverage.ts';
-import { ownerOf } from '../inference/consumers/consumers.ts';
+import { groupAt } from '../entities/groups.ts';
+import { interned } from '../entities/interned.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts';
+import { topicAt } from '../entities/topics.ts';
+import type { CommittedOffset as Unresolved } from '../entities/traffic.ts';
+import * as coverage from '../inference/consumers/lag-coverage.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
-import type { Member } from '../model/members.ts';
-import { secondsAt, secondsOf } from '../model/series.ts';
 
-// Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
-// requests, since `traffic` doesn't analyse TCP and must agree with `summary`. The first matching row of the table decides;
-// test/analysis/traffic/lag-coverage.test.ts has a capture for each row.
-//
-//   condition                                                          commits are shown until
-//   -----------------------------------------------------------------  -------------------------------
-//   The member that has the partition was sent to another coordinator  its last request
-//   The capture was taken at the coordinator                           the end
-//   That member left, was removed or was fenced                        that moment
-//   That member has been silent for too long                           its last request
-//   That member is still there                                         the end
-//   A client outside the group committed the offset                    its last Fetch from the topic
-//   otherwise                                                          the offset was last seen
+type Counts = Pick<Cluster, 'offsets' | 'traffic'>;
 
-/** Consumers commit at this interval by default (`auto.commit.interval.ms`), so an offset of this age still counts as current. */
-const FRESH_SECONDS = 5;
-/** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
-const HEARTBEATS_PER_SESSION = 3;
-
-/**
- * The time after which the capture would not show a commit of this offset; null if it would show one up to `end`. Times are seconds since
- * 1970. `lag` comes from the model `offsets`, which may be the model as it was at `end`.
- */
-export function commitsSeenUntil(cluster: Cluster, offsets: Cluster, lag: CommittedOffset, end: number): number | null {
-  // The index takes much memory for 100,000 partitions, so it is built only with `--until`, when the two models differ.
-  const latest = offsets === cluster ? lag : (lagsByKey(cluster).get(keyOf(cluster, lag)) ?? lag);
-  const until = Math.max(secondsAt(latest.committed.seen), commitsVisibleUntil(cluster, latest, end));
-  return end - until > FRESH_SECONDS ? until : null;
+/** @deprecated Use inference/consumers/lag-coverage.ts, with the offsets of entities/offsets.ts. */
+export function commitsSeenUntil(cluster: Cluster, offsets: Counts, lag: Unresolved, end: number): number | null {
+  return coverage.commitsSeenUntil(cluster, resolved(cluster, offsets, lag), end);
 }
 
-/**
- * The sum of `lags` at the end of each interval. It is null for an interval in which the capture would show the commits of none of the
- * partitions, unless the sum is 0. `offsets` is the model that has the partitions of `lags`.
- */
-export function knownLagSums(
-  cluster: Cluster,
-  offsets: Cluster,
-  lags: readonly CommittedOffset[],
-  ends: readonly number[],
-): (number | null)[] {
-  const end = ends.at(-1) ?? 0;
-  const until = maxOf(lags, (lag) => commitsSeenUntil(cluster, offsets, lag, end) ?? end);
-  return lagSums(offsets, lags, ends).map((sum, at) => (sum === 0 || (ends[at - 1] ?? 0) < until ? sum : null));
+/** @deprecated Use inference/consumers/lag-coverage.ts, with the offsets of entities/offsets.ts. */
+export function knownLagSums(cluster: Cluster, offsets: Counts, lags: readonly Unresolved[], ends: readonly number[]): (number | null)[] {
+  return coverage.knownLagSums(
+    cluster,
+    lags.map((lag) => resolved(cluster, offsets, lag)),
+    ends,
+  );
 }
 
-function commitsVisibleUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
-  const member = ownerOf(cluster, lag) ?? possibleOwner(cluster, lag);
-  if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
-  if (isCapturedAtCoordinator(cluster, lag)) return end;
-  if (member !== null) return memberVisibleUntil(member, end);
-  if (lag.member !== null || lag.committer === null) return 0;
-  return maxOf(fetchesByReader(cluster).get(`${lag.committer.client.serial} ${lag.topic}`) ?? [], ({ origin }) => secondsOf(origin.last));
-}
+const indexes = derived(() => new Map<Counts, Map<string, CommittedOffset>>());
 
-/** The member that committed last, unless the capture shows that member's assignment (which, without an owner, lacks the partition). */
-function possibleOwner({ groups }: Cluster, { member }: CommittedOffset): Member | null {
-  return member !== null && groups.participants.of(member)?.assignment === undefined ? member : null;
-}
-
-function memberVisibleUntil(member: Member, end: number): number {
-  const goneAt = member.fencedAt ?? member.end?.origin.last;
-  if (goneAt !== undefined) return secondsOf(goneAt);
-  // A silent member keeps its partitions for its session timeout, but another process may replace a static member at once (KIP-345).
-  const silenceMillis = member.sessionTimeoutMillis / (member.instanceId === null ? 1 : HEARTBEATS_PER_SESSION);
-  const lastRequestAt = secondsOf(member.latest.last);
-  return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
-}
-
-const fetchesByReader = derived((cluster) => {
-  const fetches = flowsOf(cluster).filter(({ role }) => role === 'consumer');
-  return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic}`);
-});
-
-const lagsByKey = derived((cluster) => new Map(committedOffsetsOf(cluster).map((lag) => [keyOf(cluster, lag), lag])));
-
-function keyOf(cluster: Cluster, { server, partition, topic, group }: CommittedOffset): string {
-  return `${clusterIdOf(cluster, server)} ${partition} ${topic} ${group}`;
+function resolved(cluster: Cluster, offsets: Counts, { group, topic, partition, server }: Unresolved): CommittedOffset {
+  const index = interned(
+    indexes(cluster),
+    offsets,
+    () =>
+      new Map(committedOffsetsOf(cluster, offsets).map((lag) => [`${lag.group.serial} ${lag.topic.serial} ${lag.partition.index}`, lag])),
+  );
+  return index.get(`${groupAt(cluster, group, server).serial} ${topicAt(cluster, topic, server).serial} ${partition}`) as CommittedOffset;
 }

@@ -11,12 +11,11 @@ import {
   WILDCARD,
 } from '../../../protocol/schema/acls.ts';
 import { accessControlAt } from '../../entities/access.ts';
-import { isForUnnamedTopic } from '../../entities/topics.ts';
+import type { Failure } from '../../entities/failures.ts';
 import { refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
@@ -34,7 +33,7 @@ export interface AclExplanation {
 /** Null where the resource's name isn't known. */
 export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
   const access = refusedAccess(cluster, failure);
-  if (access === null || (access.typeName === 'TOPIC' && isForUnnamedTopic(cluster, failure))) return null;
+  if (access === null || (access.typeName === 'TOPIC' && failure.isForUnnamedTopic)) return null;
   const { server, first } = failure.origin;
   return { ...authorize(accessControlAt(cluster, server).aclsOn(access, { at: first }), access), failure, access };
 }

@@ -6,14 +6,15 @@ import { configKey, configKeys, misplacedText } from '../../../protocol/schema/c
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs/key-table.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import { brokerAt } from '../../entities/brokers.ts';
-import { type Group, groupAt } from '../../entities/groups.ts';
-import { type Topic, topicAt } from '../../entities/topics.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import { type Failure, resolvedFailure } from '../../entities/failures.ts';
+import type { Group } from '../../entities/groups.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { assignorOf } from '../../inference/groups/assignors.ts';
 import { adjacentOperations, creations } from '../../inference/requests/operations.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
+import type { Failure as StoredFailure } from '../../model/errors.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import * as say from '../say.ts';
@@ -31,17 +32,17 @@ export interface Hint {
 }
 
 /** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
-export function hintOf(cluster: Cluster, { code, origin, resource, details }: Failure, last: PacketPosition): Hint | null {
+export function hintOf(cluster: Cluster, failure: Failure | StoredFailure, last: PacketPosition): Hint | null {
+  const { code, origin, resource, details, broker, topic, group } = 'broker' in failure ? failure : resolvedFailure(cluster, failure);
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(details.transactionalId !== null);
-  if (code === INCONSISTENT_GROUP_PROTOCOL && details.group !== null)
-    return assignorHint(cluster, groupAt(cluster, details.group, origin.server), last);
+  if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (resource === null) return null;
-  if (code === UNKNOWN_TOPIC) return unknownTopicHint(cluster, topicAt(cluster, resource.name, origin.server), last);
+  if (code === UNKNOWN_TOPIC && topic !== null) return unknownTopicHint(cluster, topic, last);
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
   if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
   if (code === INVALID_TOPIC) return inBothPlaces(message`no topic can have this name`);
   if (code !== INVALID_REQUEST || resource.typeName === 'TOPIC') return null;
-  if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(cluster, origin.server, resource.name);
+  if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(broker, origin.server, resource.name);
   return details.message === null ? inBothPlaces(message`the broker may be too old for resources of this type`) : null;
 }
 
@@ -81,8 +82,7 @@ function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition):
   };
 }
 
-function wrongBrokerHint(cluster: Cluster, server: Server, wanted: string): Hint | null {
-  const { nodeId } = brokerAt(cluster, server);
+function wrongBrokerHint({ nodeId }: Broker, server: Server, wanted: string): Hint | null {
   if (!/^\d+$/.test(wanted) || wanted === String(nodeId)) return null;
   const asked = nodeId === null ? say.server(server) : say.node(nodeId);
   return {

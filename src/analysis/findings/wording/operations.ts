@@ -1,19 +1,17 @@
 import { grouped, type NonEmpty } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { topicAt } from '../../entities/topics.ts';
-import { topicOfOperation } from '../../inference/requests/operations.ts';
+import type { Operation } from '../../entities/operations.ts';
+import type { AnyResource } from '../../entities/resources.ts';
 import { spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { NamedResource } from '../../model/errors.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
-import type { Operation } from '../../model/operations.ts';
 import { requestsLike } from '../evidence.ts';
 import { type About, aboutResource, type Finding, type Sentences, sentBy } from '../rule.ts';
 import * as say from '../say.ts';
 import { grantMessage, patternMessage } from './acl-sentences.ts';
 import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
-import { resourcesAt } from './resources.ts';
+import { resourcesOf } from './resources.ts';
 
 /** At most this many different actions of one client and API get a sentence of their own. */
 const MAX_DESCRIBED = 4;
@@ -26,42 +24,39 @@ export function operationFindings(cluster: Cluster, operations: readonly Operati
     apiKey,
     clusterIdOf(cluster, server),
   ];
-  return grouped(operations, senderOf).map((group) => operationFinding(cluster, group));
+  return grouped(operations, senderOf).map(operationFinding);
 }
 
 /** The finding for operations of one client in one cluster. */
-export function operationFinding(cluster: Cluster, operations: NonEmpty<Operation>): Finding {
+export function operationFinding(operations: NonEmpty<Operation>): Finding {
   const [first] = operations;
   const { origin } = first;
   return {
-    title: operationTitle(cluster, operations),
-    text: operationSentences(cluster, operations),
-    about: aboutOperations(cluster, operations),
+    title: operationTitle(operations),
+    text: operationSentences(operations),
+    about: aboutOperations(operations),
     count: operations.length,
     ...spanOf(operations.map((each) => each.origin.first)),
     ...sentBy(origin),
     ...aboutResource(resourceOfOperation(first)),
     evidence: requestsLike(origin),
-    subjects: operations.flatMap((each) => {
-      const topic = topicOfOperation(cluster, each);
-      return topic === null ? [] : [each, each.origin.first, topic];
-    }),
+    subjects: operations.flatMap((each) => ('topic' in each ? [each, each.origin.first, each.topic] : [])),
   };
 }
 
-export function resourceOfOperation(operation: Operation): NamedResource {
-  if ('topic' in operation) return { typeName: 'TOPIC', name: operation.topic };
-  if ('group' in operation) return { typeName: 'GROUP', name: operation.group };
+export function resourceOfOperation(operation: Operation): AnyResource {
+  if ('topic' in operation) return operation.topic;
+  if ('group' in operation) return operation.group;
   if ('user' in operation) return { typeName: 'USER', name: operation.user };
-  return 'acl' in operation ? operation.acl : { typeName: 'QUOTA', name: operation.entity.map(({ name }) => name ?? '').join(' ') };
+  return 'acl' in operation ? operation.target : { typeName: 'QUOTA', name: operation.entity.map(({ name }) => name ?? '').join(' ') };
 }
 
-export function aboutOperations(cluster: Cluster, operations: NonEmpty<Operation>): About {
+export function aboutOperations(operations: NonEmpty<Operation>): About {
   const [{ origin }] = operations;
-  const topics = operations.flatMap((each) => ('topics' in each ? each.topics : [])).map((name) => ({ typeName: 'TOPIC', name }));
+  const topics = operations.flatMap((each) => ('topics' in each ? each.topics : []));
   const quotas = operations.filter((each) => each.kind === 'quota');
   return {
-    ...resourcesAt(cluster, [...operations.map(resourceOfOperation), ...topics], origin.server).about,
+    ...resourcesOf([...operations.map(resourceOfOperation), ...topics]).about,
     clients: [origin.client],
     clientIds: namesInQuotas(quotas, 'client-id'),
     hosts: namesInQuotas(quotas, 'ip'),
@@ -69,10 +64,10 @@ export function aboutOperations(cluster: Cluster, operations: NonEmpty<Operation
 }
 
 /** What happened, without who did it: `topic "orders" was deleted`. If the operations are of several kinds, it describes the first kind. */
-export function operationTitle(cluster: Cluster, operations: NonEmpty<Operation>): Message {
+export function operationTitle(operations: NonEmpty<Operation>): Message {
   const [first] = operations;
   const alike = operations.filter(({ kind }) => kind === first.kind);
-  const { brief: target, count } = resourcesAt(cluster, alike.map(resourceOfOperation), first.origin.server);
+  const { brief: target, count } = resourcesOf(alike.map(resourceOfOperation));
   switch (first.kind) {
     case 'topic-created':
       return message`${target} ${count === 1 ? 'was' : 'were'} created`;
@@ -108,14 +103,14 @@ export function operationTitle(cluster: Cluster, operations: NonEmpty<Operation>
   }
 }
 
-function operationSentences(cluster: Cluster, operations: NonEmpty<Operation>): Sentences {
+function operationSentences(operations: NonEmpty<Operation>): Sentences {
   const [{ origin }] = operations;
   const actions = grouped(operations, (each) => ({ ...each, origin: null, topic: null, group: null }));
   const described = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
   const others = actions.slice(described.length).flat().length;
   return [
     ...described.flatMap((alike, index) => [
-      message`${index === 0 ? say.actor(origin) : 'the client also'} ${actionMessage(cluster, alike)}`,
+      message`${index === 0 ? say.actor(origin) : 'the client also'} ${actionMessage(alike)}`,
       'topics' in alike[0] && alike[0].moved && moveSentence(alike[0].moved),
     ]),
     others > 0 && message`the client made ${say.number(others)} more such changes`,
@@ -136,15 +131,14 @@ function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Mess
 }
 
 /** The predicate of a sentence about an operation: `deleted topic "orders"`. */
-export function operationMessage(cluster: Cluster, operation: Operation): Message {
-  return actionMessage(cluster, [operation]);
+export function operationMessage(_cluster: Cluster, operation: Operation): Message {
+  return actionMessage([operation]);
 }
 
 /** The predicate for several operations that differ only in their topics or groups. */
-function actionMessage(cluster: Cluster, alike: NonEmpty<Operation>): Message {
+function actionMessage(alike: NonEmpty<Operation>): Message {
   const [action] = alike;
-  const { server } = action.origin;
-  const targets = resourcesAt(cluster, alike.map(resourceOfOperation), server).listed;
+  const targets = resourcesOf(alike.map(resourceOfOperation)).listed;
   switch (action.kind) {
     case 'topic-created':
       return message`created ${targets}`;
@@ -165,7 +159,7 @@ function actionMessage(cluster: Cluster, alike: NonEmpty<Operation>): Message {
       return message`increased ${targets} to ${action.count} partitions`;
     case 'offsets-set':
     case 'offsets-deleted': {
-      const topics = say.topics(action.topics.map((topic) => topicAt(cluster, topic, server)));
+      const topics = say.topics(action.topics);
       return message`${action.kind === 'offsets-set' ? 'reset' : 'deleted'} the offsets of ${targets} in ${topics}`;
     }
     case 'acl-created':

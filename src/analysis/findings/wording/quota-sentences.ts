@@ -1,10 +1,10 @@
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { type Quota, type QuotaClient, type QuotaEntity, quotaKeys, quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { accessControlAt } from '../../entities/access.ts';
+import type { Failure } from '../../entities/failures.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from '../../inference/requests/quota-decisions.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 

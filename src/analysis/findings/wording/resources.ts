@@ -1,11 +1,8 @@
-import { unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { groupAt } from '../../entities/groups.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { Group } from '../../entities/groups.ts';
+import type { AnyResource } from '../../entities/resources.ts';
+import { Topic } from '../../entities/topics.ts';
 import type { Client } from '../../model/clients.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import type { NamedResource } from '../../model/errors.ts';
-import type { Server } from '../../model/server.ts';
 import type { About } from '../rule.ts';
 import * as say from '../say.ts';
 
@@ -19,11 +16,10 @@ export interface Resources {
   readonly about: Required<Pick<About, 'topics' | 'groups' | 'resources'>>;
 }
 
-export function resourcesAt(cluster: Cluster, named: readonly NamedResource[], server: Server): Resources {
-  const namesOf = (type: string) => named.filter(({ typeName }) => typeName === type).map(({ name }) => name);
-  const topics = unique(namesOf('TOPIC'), (name) => topicAt(cluster, name, server));
-  const groups = unique(namesOf('GROUP'), (id) => groupAt(cluster, id, server));
-  const others = named.filter(({ typeName }) => typeName !== 'TOPIC' && typeName !== 'GROUP');
+export function resourcesOf(all: readonly AnyResource[]): Resources {
+  const topics = [...new Set(all.filter((each) => each instanceof Topic))];
+  const groups = [...new Set(all.filter((each) => each instanceof Group))];
+  const others = all.filter((each) => 'typeName' in each);
   const resources = [...new Map(others.map((each) => [`${each.typeName} ${each.name}`, each])).values()];
   const each = [...topics.map(say.topic), ...groups.map(say.group), ...resources.map(({ typeName, name }) => say.resource(typeName, name))];
   const noun = each.length === topics.length ? 'topic' : each.length === groups.length ? 'group' : 'resource';

@@ -1,7 +1,8 @@
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { brokerAt, mayBeOneCluster } from '../../entities/brokers.ts';
-import { type Partition, topicAt } from '../../entities/topics.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import { partitionHistories } from '../../entities/replicas.ts';
+import type { Partition } from '../../entities/topics.ts';
 import { elapsed } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
@@ -12,6 +13,7 @@ import { type Interval, Intervals, interval } from '../intervals.ts';
 /** A time in which a replica was not in the ISR. */
 export interface OutOfSyncPeriod {
   readonly nodeId: number;
+  readonly broker: Broker;
   readonly partition: Partition;
   /** The first state without the replica in the ISR. */
   readonly state: PartitionState;
@@ -20,16 +22,17 @@ export interface OutOfSyncPeriod {
   back: PacketPosition | null;
 }
 
-/** The states, in order of time, of the partitions that changed or are under-replicated. */
-export function* partitionHistories(cluster: Cluster) {
-  for (const { topic, partition, states } of cluster.topics.histories())
-    yield { partition: topicAt(cluster, topic, states[0].server).partition(partition), states };
-}
-
 export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
   Array.from(partitionHistories(cluster), ({ partition, states }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
-    return [...nodeIds].flatMap((nodeId) => periodsOf(nodeId, states).map((period) => ({ nodeId, partition, ...period })));
+    return [...nodeIds].flatMap((nodeId) =>
+      periodsOf(nodeId, states).map((period) => ({
+        nodeId,
+        broker: brokerWithId(cluster, nodeId, period.state.server),
+        partition,
+        ...period,
+      })),
+    );
   }).flat(),
 );
 

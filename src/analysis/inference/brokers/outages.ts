@@ -3,7 +3,7 @@ import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import { topicAt } from '../../entities/topics.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
@@ -299,8 +299,7 @@ function isDelayedBy(cluster: Cluster, outage: Outage, { origin: { server, first
 }
 
 /** False only if the broker is known to hold no replica of the topic. */
-export function mayHost(cluster: Cluster, { nodeId, seenAt }: Outage, topic: string): boolean {
-  const { replicas } = topicAt(cluster, topic, seenAt);
+export function mayHost({ nodeId }: Outage, { replicas }: Topic): boolean {
   return nodeId === null || replicas.length === 0 || replicas.includes(nodeId);
 }
 

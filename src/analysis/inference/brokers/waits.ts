@@ -1,16 +1,19 @@
 import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
+import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { compareTimes, elapsed } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { isClosed, type LateResponse } from '../../model/connections.ts';
-import { type Failure, THROTTLED } from '../../model/errors.ts';
+import { THROTTLED } from '../../model/errors.ts';
 import { capturedUntil } from '../coverage.ts';
 import { faultBehind, type PathFault } from '../network/path-faults.ts';
 
 /** A client's wait for a response, not counting the time that the request allowed the broker to wait. */
 export interface Wait extends LateResponse {
+  readonly broker: Broker;
   readonly outcome: 'late' | 'given-up' | 'overdue';
   readonly until: Instant | null;
 }
@@ -44,18 +47,19 @@ function allWaits(cluster: Cluster): Wait[] {
     );
     const millis = elapsed(origin.first, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(cluster, origin);
     const { needsIsr } = behind?.allowedWait ?? allowedWait;
-    return millis > 0 ? [{ origin, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
+    const broker = brokerAt(cluster, origin.server);
+    return millis > 0 ? [{ origin, broker, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
   });
   const answered = late
     .all()
     .filter(({ origin, millis }) => millis > 2 * mutedMillis(cluster, origin))
-    .map((each): Wait => ({ ...each, outcome: 'late', until: each.origin.last }));
+    .map((each): Wait => ({ ...each, broker: brokerAt(cluster, each.origin.server), outcome: 'late', until: each.origin.last }));
   return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
 }
 
-const throttles = derived(({ errors }) =>
+const throttles = derived((cluster) =>
   indexed(
-    errors.all().filter(({ code }) => code === THROTTLED),
+    failuresOf(cluster).filter(({ code }) => code === THROTTLED),
     ({ origin }) => origin.client,
   ),
 );

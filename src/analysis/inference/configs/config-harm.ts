@@ -3,15 +3,14 @@ import { type Message, plain } from '../../../contract/message.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { likelyTopicAt, topicAt } from '../../entities/topics.ts';
-import { flowsOf } from '../../entities/traffic.ts';
+import { positionsOf } from '../../entities/positions.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../../model/configs/causes.ts';
 import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS } from '../../model/configs/facts.ts';
 import { type ConfigValue, canonical, isSameValue, listItems } from '../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { positionsOf } from '../consumers/consumers.ts';
 import { blamedChanges, fixingChanges } from '../requests/blame.ts';
 import type { Changes } from './batches.ts';
 
@@ -57,7 +56,7 @@ export const DELETION_MILLIS = 600_000;
 const resetsByTopic = derived((cluster) =>
   indexed(
     positionsOf(cluster).filter(({ reset }) => reset !== null),
-    ({ topic, origin }) => likelyTopicAt(cluster, topic, origin.server),
+    ({ topic }) => topic.likely,
   ),
 );
 
@@ -66,15 +65,13 @@ function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, clust
   if (resource.type !== TOPIC) return false;
   const delays =
     resetsByTopic(cluster)
-      .get(topicAt(cluster, resource.name, server))
+      .get(topicOfConfig(cluster, { resource, server }))
       ?.map(({ reset }) => elapsed(at, reset?.origin.last ?? null)) ?? [];
   return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
 }
 
 /** A script that creates a topic and then sets its configs with Kafka's tools takes a few seconds for each step. */
 const SETUP_MILLIS = 60_000;
-
-const flowsByTopic = derived((cluster) => indexed(flowsOf(cluster), ({ topic, origin }) => topicAt(cluster, topic, origin.server)));
 
 /**
  * Whether the client is still setting up a topic that it has just created, and that has no records yet. A key that an AlterConfigs request
@@ -86,7 +83,7 @@ function isTopicSetup({ resource, op, by, at, server }: ConfigChange, cluster: C
   const end = countUntil(writes, at, ({ first }) => first);
   const creation = writes.slice(Math.max(0, end - LOOK_BACK), end).findLast((write) => isCreation(write) && isAccepted(write));
   if (creation === undefined || creation.client !== by?.client || !(elapsed(creation.last, at) < SETUP_MILLIS)) return false;
-  const flows = flowsByTopic(cluster).get(topicAt(cluster, resource.name, server)) ?? [];
+  const { flows } = topicOfConfig(cluster, { resource, server });
   return !flows.some(({ records, first }) => records > 0 && isAfter(at, first));
 }
 
@@ -163,13 +160,12 @@ const MIN_CONFLICTING_CHANGES = 4;
 export const conflictingWrites = derived((cluster): Changes[] => {
   const found: Changes[] = [];
   const visited = new Set<ConfigChange>();
-  const idOf = (change: ConfigChange | undefined) =>
-    change?.by && JSON.stringify([change.by.client.id, change.by.client.host, change.by.principal]);
+  const senderOf = (change: ConfigChange | undefined) => change?.by && `${change.by.client.serial} ${change.by.principal}`;
   for (const first of alterations(cluster)) {
     if (first.by === null || first.next === null || visited.has(first)) continue;
     const series: [ConfigChange, ...ConfigChange[]] = [first];
     for (let next: ConfigChange | null = first.next; next?.by; next = next.next) {
-      if (idOf(next) === idOf(series.at(-1)) || (series.length > 1 && idOf(next) !== idOf(series.at(-2)))) break;
+      if (senderOf(next) === senderOf(series.at(-1)) || (series.length > 1 && senderOf(next) !== senderOf(series.at(-2)))) break;
       series.push(next);
     }
     if (series.length < MIN_CONFLICTING_CHANGES) continue;

@@ -1,8 +1,6 @@
 import { indexed, lastWhere, type NonEmpty } from '../../../base/collections.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import { groupAt } from '../../entities/groups.ts';
-import { topicAt } from '../../entities/topics.ts';
-import type { CommittedOffset } from '../../entities/traffic.ts';
+import type { CommittedOffset } from '../../entities/offsets.ts';
 import { elapsed } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
@@ -42,12 +40,12 @@ export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner:
 
 /** Whether the capture has all members of the group that owns these offsets, and would show a new member. */
 export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
-  return isCapturedAtCoordinator(cluster, lags[0]) && !lacksCommits(cluster, lags);
+  return isCapturedAtCoordinator(cluster, lags[0]) && !lacksCommits(lags);
 }
 
 /** Whether the capture was taken at the coordinator of the offset's group, and no rebalance contradicts that. */
 export function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedOffset): boolean {
-  return isCapturedAtServer(cluster, server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server));
+  return isCapturedAtServer(cluster, server) && !partlySeenGroups(cluster).has(group);
 }
 
 /** Groups with a rebalance that names a member whose requests are not in the capture. */
@@ -59,9 +57,7 @@ const partlySeenGroups = derived((cluster) => {
 });
 
 /** The group commits some partitions of a topic in the capture, but not all. */
-function lacksCommits(cluster: Cluster, lags: readonly CommittedOffset[]): boolean {
+function lacksCommits(lags: readonly CommittedOffset[]): boolean {
   const committed = lags.filter(({ commits }) => commits > 0);
-  return [...indexed(committed, ({ topic }) => topic)].some(
-    ([topic, same]) => same.length < (topicAt(cluster, topic, same[0].server).partitionCount ?? 0),
-  );
+  return [...indexed(committed, ({ topic }) => topic)].some(([topic, same]) => same.length < (topic.partitionCount ?? 0));
 }

@@ -1,5 +1,4 @@
-import { type CommittedOffset, knownSince, logOf } from '../../entities/traffic.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type CommittedOffset, knownSince } from '../../entities/offsets.ts';
 
 // Estimates how often a consumer usually commits. Times are seconds since 1970, as in the model's time series.
 
@@ -32,8 +31,8 @@ export function movedAt({ committed }: CommittedOffset): number {
  * The longest time, in seconds, between two changes of the offset. Time in which no records were waiting doesn't count, and neither do
  * intervals that overlap `except`.
  */
-export function longestWait(cluster: Cluster, lag: CommittedOffset, except: Span | null): number {
-  const highWatermark = logOf(cluster, lag)?.highWatermark;
+export function longestWait(lag: CommittedOffset, except: Span | null): number {
+  const highWatermark = lag.log?.highWatermark;
   let longest = 0;
   let before = lag.committed.first;
   for (const move of lag.committed.points()) {
@@ -47,18 +46,17 @@ export function longestWait(cluster: Cluster, lag: CommittedOffset, except: Span
 }
 
 /** Whether there are enough commits to know the usual interval. A few quick commits while catching up on a backlog are not enough. */
-export function showsUsualInterval(cluster: Cluster, lag: CommittedOffset): boolean {
+export function showsUsualInterval(lag: CommittedOffset): boolean {
   const [first, ...moves] = lag.committed.points();
   if (first === undefined || moves.length < MIN_INTERVALS) return false;
-  const backlogEnd = logOf(cluster, lag)?.highWatermark.at(knownSince(cluster, lag) ?? 0) ?? Number.POSITIVE_INFINITY;
+  const backlogEnd = lag.log?.highWatermark.at(knownSince(lag) ?? 0) ?? Number.POSITIVE_INFINITY;
   const afterBacklog = moves.filter(({ value }) => value > backlogEnd);
   return afterBacklog.length >= MIN_INTERVALS || movedAt(lag) - (moves[0] ?? first).time >= BACKLOG_SECONDS;
 }
 
 /** Whether, in the middle third of a span, the consumer committed records that had been written before that third. */
-export function workedOnBacklog(cluster: Cluster, lags: readonly CommittedOffset[], span: Span): boolean {
+export function workedOnBacklog(lags: readonly CommittedOffset[], span: Span): boolean {
   const [from, to] = [span.from + lengthOf(span) / 3, span.to - lengthOf(span) / 3];
-  const hasBacklog = (lag: CommittedOffset) =>
-    (lag.committed.at(to) ?? 0) < (logOf(cluster, lag)?.highWatermark.at(from) ?? Number.POSITIVE_INFINITY);
+  const hasBacklog = (lag: CommittedOffset) => (lag.committed.at(to) ?? 0) < (lag.log?.highWatermark.at(from) ?? Number.POSITIVE_INFINITY);
   return lags.some((lag) => lag.committed.at(from) !== lag.committed.at(to) && hasBacklog(lag));
 }

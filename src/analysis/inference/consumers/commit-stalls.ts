@@ -1,7 +1,8 @@
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
-import { type Group, groupAt } from '../../entities/groups.ts';
+import type { Group } from '../../entities/groups.ts';
 import { isGone, memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, firstUncommittedOffset, knownSince, logOf } from '../../entities/traffic.ts';
+import { type CommittedOffset, firstUncommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
+import type { Topic } from '../../entities/topics.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
@@ -19,7 +20,7 @@ import {
   showsUsualInterval,
   workedOnBacklog,
 } from './commit-rhythm.ts';
-import { grewAt, lagsByGroup, MARKERS, ownerOf } from './consumers.ts';
+import { grewAt, MARKERS, ownerOf } from './consumers.ts';
 import { positionsOfGroup, startsIn } from './readers.ts';
 
 // Finds committed offsets that did not advance although records were waiting. Times are seconds since 1970, as in the model's series.
@@ -74,7 +75,7 @@ interface GroupState {
   readonly isCertainlyEmpty: boolean;
   readonly rebalancedAt: number;
   /** Whether a member with an unknown assignment may read a topic. Groups keep the offsets of topics that they no longer read. */
-  mayRead(topic: string): boolean;
+  mayRead(topic: Topic): boolean;
 }
 
 interface ConsumerState {
@@ -88,7 +89,7 @@ interface ConsumerState {
 }
 
 export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
-  for (const committedOffsets of lagsByGroup(cluster).values()) {
+  for (const committedOffsets of offsetsByGroup(cluster).values()) {
     const candidates = new Set(
       committedOffsets.filter((committedOffset) => mayStillBeStalled(cluster, committedOffset) || pastStall(cluster, committedOffset)),
     );
@@ -100,7 +101,7 @@ export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
     )) {
       if (!own.some((committedOffset) => candidates.has(committedOffset))) continue;
       const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
-      const consumer = { group, owner, ...progressOf(cluster, memberOrEndpoint === undefined ? committedOffsets : own) };
+      const consumer = { group, owner, ...progressOf(memberOrEndpoint === undefined ? committedOffsets : own) };
       for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
         const stalled = ofTopic.filter((committedOffset) => candidates.has(committedOffset));
         const current = stalled.flatMap((committedOffset) => currentStall(cluster, committedOffset, consumer) ?? []);
@@ -116,28 +117,26 @@ export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
 function mayStillBeStalled(cluster: Cluster, committedOffset: CommittedOffset): boolean {
   if (committedOffset.unsettledCommits > 0) return false;
   const span = whileWaiting(
-    cluster,
     committedOffset,
-    firstUncommittedOffset(cluster, committedOffset),
+    firstUncommittedOffset(committedOffset),
     movedAt(committedOffset),
     secondsAt(cluster.capture.end),
   );
-  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, committedOffset, null);
+  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(committedOffset, null);
 }
 
 /**
  * The part of the period from `since` to `to` in which records beyond `offset` were waiting; null if it is shorter than MIN_STALL_SECONDS.
  */
-function whileWaiting(cluster: Cluster, committedOffset: CommittedOffset, offset: number, since: number, to: number): Span | null {
-  const end = logOf(cluster, committedOffset)?.highWatermark;
+function whileWaiting(committedOffset: CommittedOffset, offset: number, since: number, to: number): Span | null {
+  const end = committedOffset.log?.highWatermark;
   if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
-  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(cluster, committedOffset) ?? to);
+  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(committedOffset) ?? to);
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
 }
 
 function stateOfGroup(cluster: Cluster, committedOffsets: NonEmpty<CommittedOffset>): GroupState {
-  const { members = [], rebalances } =
-    memberships(cluster).get(groupAt(cluster, committedOffsets[0].group, committedOffsets[0].server)) ?? {};
+  const { members = [], rebalances } = memberships(cluster).get(committedOffsets[0].group) ?? {};
   const topics = new Set(committedOffsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
   const isEmpty = members.every((member) => isGone(cluster, member));
   const hasUnknownAssignment = members.some(
@@ -152,10 +151,10 @@ function stateOfGroup(cluster: Cluster, committedOffsets: NonEmpty<CommittedOffs
   };
 }
 
-function progressOf(cluster: Cluster, committedOffsets: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
+function progressOf(committedOffsets: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
   const moved = committedOffsets.filter(({ committed }) => committed.first?.value !== committed.value);
   const writtenAt = (committedOffset: CommittedOffset) =>
-    logOf(cluster, committedOffset)?.highWatermark.roseAboveAt((committedOffset.committed.value ?? 0) - 1) ?? 0;
+    committedOffset.log?.highWatermark.roseAboveAt((committedOffset.committed.value ?? 0) - 1) ?? 0;
   return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
@@ -165,27 +164,27 @@ function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consum
   if (!mayStillBeStalled(cluster, committedOffset)) return null;
   if (owner === null && committedOffset.commits <= MIN_INTERVALS && !group.mayRead(committedOffset.topic)) return null;
 
-  const offset = firstUncommittedOffset(cluster, committedOffset);
+  const offset = firstUncommittedOffset(committedOffset);
   const confirmed = confirmedUntil(cluster, committedOffset, owner);
   const idleSince = Math.max(movedAt(committedOffset), consumer.advancedAt);
   const lastRequestAt = secondsAt((owner?.latest ?? committedOffset.committer)?.last);
-  const logSeen = secondsAt(logOf(cluster, committedOffset)?.highWatermark.seen);
+  const logSeen = secondsAt(committedOffset.log?.highWatermark.seen);
   const hasLeft = owner?.end?.how === 'left';
   const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, committedOffset, owner);
   const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestAt;
 
-  const absence = isAbsent && !hasRebalanced ? whileWaiting(cluster, committedOffset, offset, idleSince, logSeen) : null;
+  const absence = isAbsent && !hasRebalanced ? whileWaiting(committedOffset, offset, idleSince, logSeen) : null;
   if (absence !== null && ceasedFetching(cluster, committedOffset, absence, hasLeft)) {
     const isUnconfirmed = confirmed < middleOf(absence) && !group.isCertainlyEmpty;
     return { ...absence, committedOffset, offset, state: hasLeft ? 'left' : 'silent', isUnconfirmed };
   }
 
-  const ofPartition = whileWaiting(cluster, committedOffset, offset, movedAt(committedOffset), confirmed);
+  const ofPartition = whileWaiting(committedOffset, offset, movedAt(committedOffset), confirmed);
   if (ofPartition !== null && !hasLeft && consumer.newestWrittenAt > middleOf(ofPartition))
     return { ...ofPartition, committedOffset, offset, state: 'overtaken' };
 
   // With a backlog a consumer works through one partition at a time, so only the time without any progress counts.
-  const ofConsumer = whileWaiting(cluster, committedOffset, offset, idleSince, confirmed);
+  const ofConsumer = whileWaiting(committedOffset, offset, idleSince, confirmed);
   return (
     ofConsumer && { ...ofConsumer, committedOffset, offset, state: hasLeft ? 'left' : isAbsent && owner !== null ? 'silent' : 'present' }
   );
@@ -197,13 +196,13 @@ function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consum
  */
 function ceasedFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span, hasLeft: boolean): boolean {
   // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
-  const isReplaced = startsIn(cluster, committedOffset).latestWithoutGroup > movedAt(committedOffset);
-  const hasGrown = positionsOfGroup(cluster, committedOffset).some((position) => grewAt(cluster, position, span.from, span.to));
+  const isReplaced = startsIn(cluster, committedOffset.partition).latestWithoutGroup > movedAt(committedOffset);
+  const hasGrown = positionsOfGroup(cluster, committedOffset).some((position) => grewAt(position, span.from, span.to));
   return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, committedOffset, span);
 }
 
 function isFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span): boolean {
-  const logEnd = logOf(cluster, committedOffset)?.highWatermark.value;
+  const logEnd = committedOffset.log?.highWatermark.value;
   return positionsOfGroup(cluster, committedOffset).some(
     ({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd,
   );
@@ -213,10 +212,10 @@ function isFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Sp
 function pastStall(cluster: Cluster, committedOffset: CommittedOffset): PartitionStall | null {
   if (committedOffset.pause === null) return null;
   const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
-  const whole = whileWaiting(cluster, committedOffset, offset, from, secondsOf(endedBy.last));
-  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(cluster, committedOffset, whole)) return null;
+  const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.last));
+  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(committedOffset, whole)) return null;
   const isCovered = isOneMember && wouldShow(cluster, endedBy, instantAt(from), endedBy.last);
-  const span = isCovered ? whole : whileWaiting(cluster, committedOffset, offset, from, secondsOf(confirmed));
+  const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
   return span && { ...span, committedOffset, offset, state: 'resumed' };
 }
 
@@ -232,15 +231,12 @@ function unusuallyLong(
   const fetching = !isOver && isFetching(cluster, longest.committedOffset, longest);
   // A sink that commits a partition whenever a file is full has a different interval for each partition.
   const peers = fetching ? all.map(({ committedOffset }) => committedOffset) : siblings;
-  const usual = maxOf(peers, (committedOffset) => longestWait(cluster, committedOffset, isOver ? longest : null));
-  const isKnown = peers.some((committedOffset) => showsUsualInterval(cluster, committedOffset));
+  const usual = maxOf(peers, (committedOffset) => longestWait(committedOffset, isOver ? longest : null));
+  const isKnown = peers.some((committedOffset) => showsUsualInterval(committedOffset));
   const stalled = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
-  const records = sumOf(
-    stalled,
-    ({ committedOffset, offset, to }) => (logOf(cluster, committedOffset)?.highWatermark.at(to) ?? offset) - offset,
-  );
-  if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(cluster, siblings, longest)))) return [];
-  const group = groupAt(cluster, longest.committedOffset.group, longest.committedOffset.server);
+  const records = sumOf(stalled, ({ committedOffset, offset, to }) => (committedOffset.log?.highWatermark.at(to) ?? offset) - offset);
+  if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(siblings, longest)))) return [];
+  const { group } = longest.committedOffset;
   const committedOffsets = stalled.map(({ committedOffset }) => committedOffset);
   return [{ ...longest, group, committedOffsets, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
 }

@@ -124,8 +124,8 @@ function buildRebalance(
  * leader's list, and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
  */
 function retainedMembers(cluster: Cluster, participants: Generation, from: Instant, to: Instant): Member[] {
-  return participants.flatMap(({ groupId, generation, memberId, join, sync }) => {
-    const member = join || sync ? undefined : cluster.groups.member(groupId, memberId);
+  return participants.flatMap(({ groupId, generation, memberId, origin, join, sync }) => {
+    const member = join || sync ? undefined : cluster.groups.member(groupId, memberId, origin.server);
     return member?.instanceId && member.generation < generation && wouldShow(cluster, member.latest, from, to) ? member : [];
   });
 }

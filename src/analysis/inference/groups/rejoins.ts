@@ -1,12 +1,12 @@
 import { grouped, lastWhere } from '../../../base/collections.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, knownSince, logOf } from '../../entities/traffic.ts';
+import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { secondsOf } from '../../model/series.ts';
-import { lagsByGroup, MARKERS } from '../consumers/consumers.ts';
+import { MARKERS } from '../consumers/consumers.ts';
 import { wouldShow } from '../coverage.ts';
 
 /** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
@@ -66,14 +66,14 @@ function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
     .sort((one, other) => other.length - one.length);
   if (runs.length === 0) return [];
   const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
-  const lags = (lagsByGroup(cluster).get(group) ?? []).filter((lag) => knownSince(cluster, lag) !== null);
+  const lags = (offsetsByGroup(cluster).get(group) ?? []).filter((lag) => knownSince(lag) !== null);
   // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
   const hasStayingMember = stayingMemberTest(members);
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
   const verdicts = new Map<Rejoin, boolean | null>();
   // Consumers of the same generations share the partitions, so they are judged together.
   for (const together of grouped(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
-    const verdict = hasDrained(cluster, lags, together);
+    const verdict = hasDrained(lags, together);
     for (const rejoin of together) verdicts.set(rejoin, verdict);
   }
   return runs.map((run) => {
@@ -103,10 +103,10 @@ function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => bool
  * Whether the consumers committed all records that existed when they joined; null if no offsets are known. The period includes the next
  * member, whose OffsetFetch reveals a commit that the capture missed.
  */
-function hasDrained(cluster: Cluster, lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
+function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
   const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
   const isDrained = (lag: CommittedOffset) => {
-    const end = logOf(cluster, lag)?.highWatermark.at(secondsOf(first)) ?? 0;
+    const end = lag.log?.highWatermark.at(secondsOf(first)) ?? 0;
     return (lag.committed.at(secondsOf(last)) ?? end) >= end - MARKERS;
   };
   return lags.length === 0 ? null : lags.every(isDrained);

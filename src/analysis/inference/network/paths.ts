@@ -1,11 +1,10 @@
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection-facts.ts';
-import type { Stall } from '../../entities/connections.ts';
-import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved } from '../../entities/connections.ts';
+import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved, type Stall } from '../../entities/connections.ts';
 import { inOrder } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
-import { derived } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import { PathMeter } from '../../model/network.ts';
 import { type Counter, secondsOf } from '../../model/series.ts';
 import type { AtServer, Server } from '../../model/server.ts';
@@ -71,6 +70,17 @@ export const paths = derived((cluster): Map<string, Path> => {
   };
   return new Map([...indexed(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
 });
+
+const pathsByServer = derived((cluster) => indexed(paths(cluster).values(), ({ server }) => server));
+
+export function pathsTo(cluster: Cluster, server: Server): readonly Path[] {
+  return pathsByServer(cluster).get(server) ?? [];
+}
+
+/** The clients of the connections that stalled, as far as their requests could be decoded. */
+export function clientsOf({ network }: Cluster, stalls: readonly Stall[]): Client[] {
+  return [...new Set(stalls.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
+}
 
 function reversed({ client, server, toServer, toClient, episodes, ...rest }: PathFacts): PathFacts {
   const turned = episodes.map((episode) => ({

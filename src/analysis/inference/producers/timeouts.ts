@@ -1,9 +1,9 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
+import type { Failure } from '../../entities/failures.ts';
 import { compareTimes, isAfter } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
 import type { Transaction } from '../../model/transaction.ts';
 import { abortedErrors } from '../../model/transactions.ts';
 

@@ -1,9 +1,9 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../protocol/schema/acls.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Operation } from '../../entities/operations.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
-import type { Operation } from '../../model/operations.ts';
 import type { Server } from '../../model/server.ts';
 import { missingAcl } from './acls.ts';
 import { hadAccess } from './earlier-use.ts';

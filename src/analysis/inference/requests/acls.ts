@@ -1,8 +1,7 @@
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
-import { topicOfFailure } from '../../entities/topics.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
 
 export interface MissingAcl {
   readonly operation: string;
@@ -11,26 +10,24 @@ export interface MissingAcl {
   readonly name: string | null;
 }
 
-function requesterAndTopic(cluster: Cluster, failure: Failure): string {
-  const { principal, client } = failure.origin;
-  return `${principal ?? client.serial} ${topicOfFailure(cluster, failure)}`;
+function requesterAndTopic({ origin: { principal, client }, topic }: Failure): string {
+  return `${principal ?? client.serial} ${topic?.serial}`;
 }
 
 /** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
 const knownMissing = derived(
   (cluster) =>
     new Set(
-      cluster.errors
-        .all()
+      failuresOf(cluster)
         .filter(({ code }) => code === UNKNOWN_TOPIC)
-        .map((failure) => requesterAndTopic(cluster, failure)),
+        .map(requesterAndTopic),
     ),
 );
 
 /** The ACL that a failed request needed; null for other errors. */
 export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | null {
   const { origin, code, resource, details } = failure;
-  const wouldCreate = details.mayCreate && knownMissing(cluster).has(requesterAndTopic(cluster, failure));
+  const wouldCreate = details.mayCreate && knownMissing(cluster).has(requesterAndTopic(failure));
   // `TransactionMarkerChannelManager` has this client id.
   const isBroker = origin.client.nodeId !== null || origin.client.id?.endsWith('-txn-marker-sender');
   const required = requiredAcl(origin.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');
@@ -38,5 +35,5 @@ export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | nul
   const { operation, resourceType: typeName } = required;
   const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
   if (resource?.typeName !== typeName) return { operation, typeName, name: ofRequest[typeName] };
-  return { operation, typeName, name: topicOfFailure(cluster, failure)?.name ?? resource.name };
+  return { operation, typeName, name: failure.topic?.name ?? resource.name };
 }

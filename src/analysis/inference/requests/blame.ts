@@ -3,14 +3,15 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
-import { brokerAt, clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
-import { isForUnnamedTopic, sameErrorsByName, topicAt, topicOfFailure } from '../../entities/topics.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
+import type { Operation } from '../../entities/operations.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
-import { type Failure, THROTTLED } from '../../model/errors.ts';
-import type { Operation } from '../../model/operations.ts';
+import { THROTTLED } from '../../model/errors.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { aclEffect } from './acl-decisions.ts';
@@ -77,9 +78,9 @@ export const causingChanges = derived((cluster) => {
     const { code, origin, details } = failure;
     const isPerClient = code === THROTTLED || details.login !== null || isAuthorizationError(code);
     const sender = isPerClient && [origin.client.serial, origin.apiKey, details.login];
-    return [code, clusterIdOf(cluster, origin.server), topicOfFailure(cluster, failure), sender];
+    return [code, failure.broker.clusterId, failure.topic, sender];
   };
-  const failures = inOrder(cluster.errors.all());
+  const failures = inOrder([...failuresOf(cluster)]);
   for (const alike of grouped(failures, symptomOf)) {
     const candidates = candidatesFor(cluster, alike);
     for (const failure of alike) {
@@ -90,7 +91,7 @@ export const causingChanges = derived((cluster) => {
       else if (!unknownTopicErrors.has(failure.code)) break;
     }
   }
-  for (const failure of found.size === 0 ? [] : failures.filter((each) => isForUnnamedTopic(cluster, each) && !found.has(each))) {
+  for (const failure of found.size === 0 ? [] : failures.filter((each) => each.isForUnnamedTopic && !found.has(each))) {
     const [causingChange] = sameErrorsByName(cluster, failure).flatMap((other) => found.get(other) ?? []);
     if (causingChange !== undefined && wasInEffect(cluster, causingChange, failure)) found.set(failure, causingChange);
   }
@@ -103,7 +104,9 @@ const suspectsByTopic = derived((cluster) => indexed(suspectsOf(cluster), ({ cha
 /** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
 const suspectsWithUnknownIds = derived((cluster) =>
   [...suspectsByTopic(cluster)]
-    .flatMap(([name, suspects]) => (name === null ? [] : suspects.filter(({ server }) => topicAt(cluster, name, server).hasUnknownId)))
+    .flatMap(([name, suspects]) =>
+      name === null ? [] : suspects.filter(({ server }) => topicOfConfig(cluster, { resource: { type: TOPIC, name }, server }).id === null),
+    )
     .slice(-MAX_SUSPECTS),
 );
 
@@ -112,18 +115,18 @@ const suspectsWithUnknownIds = derived((cluster) =>
  * only if it is the only such change right before the first failure.
  */
 function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingChange[] {
-  const topics = new Set([null, topicOfFailure(cluster, onset)?.name ?? null]);
+  const topics = new Set([null, onset.topic?.name ?? null]);
   const suspects = [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
   const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
   const likely = suspects
-    .concat(isForUnnamedTopic(cluster, onset) ? suspectsWithUnknownIds(cluster) : [])
+    .concat(onset.isForUnnamedTopic ? suspectsWithUnknownIds(cluster) : [])
     .filter((each) => !isCertain(each) && errorsBeganAfter(cluster, each, onset));
   return [...(likely.length === 1 ? likely : []), ...suspects.filter(isCertain)];
 }
 
 /** Why the capture can't prove that a change applies to a failure; null if it can. */
 export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
-  if (topicOfChange(change) !== null && isForUnnamedTopic(cluster, failure)) return 'the requests have only a topic id';
+  if (topicOfChange(change) !== null && failure.isForUnnamedTopic) return 'the requests have only a topic id';
   if (!('entity' in change)) return null;
   const isOfUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
   if (isOfUser && failure.origin.principal === null) return 'the login is not in the capture';
@@ -136,7 +139,7 @@ function errorsBeganAfter(cluster: Cluster, causingChange: CausingChange, onset:
   const { origin, resource, first } = onset;
   if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInEffect(cluster, causingChange, onset) || !causingChange.causes(onset))
     return false;
-  return flowsBefore(cluster, origin, causingChange.at).some(({ topic }) => resource === null || topic === resource.name);
+  return flowsBefore(cluster, origin, causingChange.at).some(({ topic }) => resource === null || topic === onset.topic);
 }
 
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
@@ -171,7 +174,7 @@ export function fixOf({ next }: CausingChange, failures: readonly Failure[]): Ca
 function topicOfChange(change: CausingChange['change']): string | null {
   if ('resource' in change) return change.resource.type === TOPIC ? change.resource.name : null;
   if ('acl' in change) return change.acl.typeName === 'TOPIC' && !change.acl.isPrefixed && change.acl.name !== '*' ? change.acl.name : null;
-  return 'topic' in change ? change.topic : null;
+  return 'topic' in change ? change.topic.name : null;
 }
 
 function suspectsOf(cluster: Cluster): CausingChange[] {
@@ -217,8 +220,8 @@ function configCauses(cluster: Cluster, change: ConfigChange, key: string, failu
   if (!(PSEUDONYM.test(to.value) ? isPrompt : breaks(from.value, to.value, failure))) return false;
   if (resource.type !== BROKER) return resource.type === TOPIC;
   // A topic's own value overrides the broker's.
-  const topic = { type: TOPIC, name: topicOfFailure(cluster, failure)?.name ?? '' };
-  const { nodeId } = brokerAt(cluster, failure.origin.server);
+  const topic = { type: TOPIC, name: failure.topic?.name ?? '' };
+  const { nodeId } = failure.broker;
   const isItsBroker = resource.name === '' || nodeId === null || resource.name === String(nodeId);
   return isItsBroker && cluster.configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
 }

@@ -3,15 +3,14 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../protocol/schema/acls.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
-import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../entities/traffic.ts';
+import { offsetsByCommitter } from '../../entities/offsets.ts';
+import { flowsByClient } from '../../entities/topics.ts';
 import { isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { secondsOf } from '../../model/series.ts';
 
-const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
 const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
-const commitsByClient = derived((cluster) => indexed(committedOffsetsOf(cluster), ({ committer }) => committer?.client));
 
 /** The flows that the sender of a request had started in the same cluster before the given time. */
 export function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
@@ -33,11 +32,11 @@ export function hadAccess(cluster: Cluster, requester: Origin, access: Access, b
         ?.some(({ origin }) => origin.client === client && mayBeOneCluster(cluster, origin.server, server)) === true
     );
   const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
-  const committed = (commitsByClient(cluster).get(client) ?? []).filter(
+  const committed = (offsetsByCommitter(cluster).get(client) ?? []).filter(
     (lag) => operation !== 'WRITE' && mayBeOneCluster(cluster, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
   );
-  const used = flows.filter(({ role }) => role !== otherRole).map((flow) => ({ topic: flow.topic, group: groupOfFlow(cluster, flow) }));
-  return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name);
+  const used = flows.filter(({ role }) => role !== otherRole);
+  return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group?.id : topic.name) === name);
 }
 
 /**

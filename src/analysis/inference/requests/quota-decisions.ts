@@ -2,13 +2,15 @@ import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { type Quota, type QuotaClient, quotaEntitiesOf, quotaId, quotaKeysOf, quotasInOrder } from '../../../protocol/schema/quotas.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Moment } from '../../entities/entry-history.ts';
-import { flowsOf } from '../../entities/traffic.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Operation } from '../../entities/operations.ts';
+import { flowsOf } from '../../entities/topics.ts';
 import { elapsed } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import { type Failure, THROTTLED } from '../../model/errors.ts';
-import type { Operation } from '../../model/operations.ts';
+import { THROTTLED } from '../../model/errors.ts';
 import { secondsOf } from '../../model/series.ts';
 
 export const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
@@ -71,6 +73,7 @@ export function sentFarLessThan(cluster: Cluster, { entity, key, value }: Quota,
   const capturedSeconds = Math.min(WINDOW_SECONDS, elapsed(cluster.capture.start, first) / 1000);
   let bytesLeft = FAR_BELOW * value * capturedSeconds;
   for (const { origin: sender, principal, volume } of producerFlows(cluster)) {
+    if (!mayBeOneCluster(cluster, sender.server, origin.server)) continue;
     if (isByClientId ? sender.client.id !== origin.client.id : principal !== origin.principal) continue;
     const start = volume.resolution.bucketOf(end - WINDOW_SECONDS);
     for (const { time, bytes } of volume.buckets()) if (time >= start && time <= end) bytesLeft -= bytes;

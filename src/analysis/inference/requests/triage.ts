@@ -11,10 +11,10 @@ import {
 import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { inOrder } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import { type Failure, THROTTLED } from '../../model/errors.ts';
+import { THROTTLED } from '../../model/errors.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
@@ -86,8 +86,8 @@ export interface ReportableError {
 }
 
 /** All failures except routine ones, sorted by time. */
-export const reportableErrors = derived((cluster): ReportableError[] =>
-  inOrder(cluster.errors.all()).flatMap((failure) => {
+export const reportedErrors = derived((cluster): ReportableError[] =>
+  inOrder([...failuresOf(cluster)]).flatMap((failure) => {
     const causingChange = causingChanges(cluster).get(failure);
     const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictOn(failure) : 'harmful';
     if (verdict === 'routine') return [];
@@ -99,6 +99,12 @@ export const reportableErrors = derived((cluster): ReportableError[] =>
     };
   }),
 );
+
+/** @deprecated Use {@link reportedErrors}, with the failures of entities/failures.ts. */
+export function reportableErrors(cluster: Cluster) {
+  const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
+  return cluster.errors.all().flatMap((failure, at) => (reported.has(failuresOf(cluster)[at] as Failure) ? { failure } : []));
+}
 
 function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): 'routine' | 'notable' | 'harmful' {
   const { apiKey } = origin;
@@ -128,18 +134,16 @@ function familyOf({ code, origin: { apiKey } }: Failure): ReportableError['famil
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
-function outageBehindFailure(cluster: Cluster, { code, origin, resource, first, longestSince }: Failure): Outage | undefined {
+function outageBehindFailure(cluster: Cluster, { code, origin, topic, first, longestSince }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
-  const isAffected = (outage: Outage) => resource === null || !recordApis.has(origin.apiKey) || mayHost(cluster, outage, resource.name);
+  const isAffected = (outage: Outage) => topic === null || !recordApis.has(origin.apiKey) || mayHost(outage, topic);
   return [longestSince, first, origin.first].map((at) => outageAt(cluster, origin.server, at, isAffected)).find(Boolean);
 }
 
 /** The reportable errors of one family, grouped by cause and cluster. */
 export function errorsByCause(cluster: Cluster, family: ReportableError['family']): NonEmpty<ReportableError>[] {
-  const errors = reportableErrors(cluster).filter((each) => each.family === family);
-  return [...indexed(errors, ({ cause }) => cause).values()].flatMap((same) =>
-    grouped(same, ({ failure }) => clusterIdOf(cluster, failure.origin.server)),
-  );
+  const errors = reportedErrors(cluster).filter((each) => each.family === family);
+  return [...indexed(errors, ({ cause }) => cause).values()].flatMap((same) => grouped(same, ({ failure }) => failure.broker.clusterId));
 }
 
 /**

@@ -1,7 +1,8 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import { brokerAt } from '../../entities/brokers.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { partitionChanges } from '../../entities/replicas.ts';
 import type { Evidence } from '../../findings/evidence.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -10,11 +11,11 @@ import { type Wait, waitsByFault } from '../../inference/brokers/waits.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { networkCauses, type PathFault } from '../../inference/network/path-faults.ts';
 import { minIsrErrors } from '../../inference/requests/blame.ts';
-import { reportableErrors } from '../../inference/requests/triage.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { Server } from '../../model/server.ts';
-import type { PartitionChange, PartitionState } from '../../model/topics.ts';
+import type { PartitionState } from '../../model/topics.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { describeWaits } from './shared/wait-finding.ts';
 
@@ -125,16 +126,11 @@ function describeLate(cluster: Cluster, group: NonEmpty<Wait>) {
  * The partition states in which the ISR shrank around the end of a wait. A leader responds as soon as the slow follower is out of the ISR,
  * but clients see the new ISR only at their next metadata refresh.
  */
-function shrunkAfter(cluster: Cluster, { origin }: Wait): PartitionState[] {
-  const explains = ({ from, to }: PartitionChange) =>
-    to.isr.length < from.isr.length &&
-    to.leader === brokerAt(cluster, origin.server).nodeId &&
-    isAfter(to.since, origin.first) &&
-    elapsed(origin.last, to.since) < TIMEOUT_MILLIS;
-  return cluster.topics.changes
-    .all()
-    .filter(explains)
-    .map(({ to }) => to);
+function shrunkAfter(cluster: Cluster, { origin, broker }: Wait): PartitionState[] {
+  return partitionChanges(cluster)
+    .filter(({ leader, from, to }) => leader === broker && to.isr.length < from.isr.length)
+    .map(({ to }) => to)
+    .filter(({ since }) => isAfter(since, origin.first) && elapsed(origin.last, since) < TIMEOUT_MILLIS);
 }
 
 /**
@@ -142,7 +138,8 @@ function shrunkAfter(cluster: Cluster, { origin }: Wait): PartitionState[] {
  * advance (KIP-966).
  */
 function belowMinIsr(cluster: Cluster, { origin }: Wait) {
-  return reportableErrors(cluster)
+  return reportedErrors(cluster)
+    .filter(({ failure }) => mayBeOneCluster(cluster, failure.origin.server, origin.server))
     .filter(
       ({ failure: { code, first, last } }) =>
         minIsrErrors.has(code) && isAfter(last, origin.first) && elapsed(origin.last, first) < TIMEOUT_MILLIS,

@@ -1,6 +1,6 @@
 import { type Message, message } from '../../../contract/message.ts';
 import { apiKeysOf, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
-import { brokerCount } from '../../entities/brokers.ts';
+import { brokerCount, mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Outage, outages } from '../../inference/brokers/outages.ts';
@@ -105,7 +105,10 @@ function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: num
   const wasIdle = outage.stops.length > 0 && !outage.stops.some(({ wasBusy }) => wasBusy);
   const isServedElsewhere =
     wasIdle &&
-    recordServers(cluster).some(({ server, lastResponse }) => !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0);
+    recordServers(cluster).some(
+      ({ server, lastResponse }) =>
+        mayBeOneCluster(cluster, server, outage.seenAt) && !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0,
+    );
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
   const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || mayHaveMissedHandover(cluster, outage);
   return (mayBePlanned && (failedAttempts === 0 || brokerCount(cluster) !== 1)) || isController(cluster, outage);

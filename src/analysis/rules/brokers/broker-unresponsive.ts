@@ -1,18 +1,16 @@
 import { grouped, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import type { Stall } from '../../entities/connections.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Outage, outages } from '../../inference/brokers/outages.ts';
 import { serverSilences } from '../../inference/brokers/silent-servers.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { runsOf } from '../../inference/network/path-faults.ts';
-import { pathKey } from '../../inference/network/paths.ts';
+import { clientsOf, pathKey } from '../../inference/network/paths.ts';
 import { inOrder, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { EARLY_MILLIS } from '../../timings.ts';
-import { clientsOf } from '../network/shared/fault-finding.ts';
 import { describeOutage } from './shared/outage-finding.ts';
 
 export const brokerUnresponsive: Rule = {
@@ -80,7 +78,7 @@ function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
       message`${likelyCause(run)} (inferred from TCP alone)`,
       run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
     ],
-    about: { brokers: servers.map((each) => brokerAt(cluster, each)), servers, clients, hosts },
+    about: { ...atServers(cluster, servers), clients, hosts },
     count: 1,
     ...spanOf(run),
     server,

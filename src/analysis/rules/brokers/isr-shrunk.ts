@@ -2,8 +2,7 @@ import { indexed, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import { type Broker, brokerWithId } from '../../entities/brokers.ts';
-import { topicAt } from '../../entities/topics.ts';
+import type { Broker } from '../../entities/brokers.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type OutOfSyncPeriod, outOfSyncPeriods } from '../../inference/brokers/isr.ts';
@@ -26,21 +25,18 @@ export const isrShrunk: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {
-    const reassignments = indexed(adminOperations(cluster), (each) =>
-      each.kind === 'reassigned' ? topicAt(cluster, each.topic, each.origin.server) : null,
-    );
+    const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
     const unplanned = outOfSyncPeriods(cluster).filter(
       (period) => !reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
     );
-    const causeOf = ({ nodeId, state }: OutOfSyncPeriod) =>
-      outageBehind(cluster, nodeId, state) ?? brokerWithId(cluster, nodeId, state.server);
+    const causeOf = ({ nodeId, broker, state }: OutOfSyncPeriod) => outageBehind(cluster, nodeId, state) ?? broker;
     for (const [cause, group] of indexed(unplanned, causeOf)) {
       const states = group.map(({ state }) => state);
       yield {
-        ...describe(brokerWithId(cluster, group[0].nodeId, group[0].state.server), group),
+        ...describe(group[0].broker, group),
         count: group.length,
         ...spanOf(group.map(({ state, back }) => ({ first: state.since, last: back ?? state.since }))),
-        ...aboutResource({ typeName: 'TOPIC', name: group[0].partition.topic.name }),
+        ...aboutResource(group[0].partition.topic),
         evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
         subjects: states,
         explainedBy: 'kind' in cause ? [cause] : states,

@@ -2,10 +2,10 @@ import { grouped, indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
-import { brokerAt, clusterIdOf, isOneCluster } from '../../entities/brokers.ts';
-import { topicAt } from '../../entities/topics.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { aboutResource } from '../../findings/rule.ts';
+import { type Broker, isOneCluster } from '../../entities/brokers.ts';
+import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
+import type { Topic } from '../../entities/topics.ts';
+import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
@@ -29,38 +29,35 @@ export const brokersDisagree: Rule = {
   },
   *find(cluster) {
     const all = [...cluster.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreements(cluster, resource)]);
-    const identity = ({ key, sides }: Disagreement) => [
-      clusterIdOf(cluster, sides[0].server),
-      key,
-      sides.map(({ entry }) => entry.value).sort(),
-    ];
+    const identity = ({ key, sides }: Disagreement) => [sides[0].broker.clusterId, key, sides.map(({ entry }) => entry.value).sort()];
     for (const alike of grouped(all, identity)) {
-      const [{ resource, key, sides }] = alike;
+      const [{ resource, topic, key, sides }] = alike;
       const [one, other] = sides;
-      const topics = alike.map((each) => topicAt(cluster, each.resource.name, each.sides[0].server));
-      const report = ({ server, entry }: BrokerRun, rival: BrokerRun) =>
-        message`${say.broker(brokerAt(cluster, server))} reports ${sourcedMessage(resource, key, entry, null, rival.entry.value)}`;
+      const topics = alike.map(({ topic }) => topic);
+      const report = ({ broker, entry }: BrokerRun, rival: BrokerRun) =>
+        message`${say.broker(broker)} reports ${sourcedMessage(resource, key, entry, null, rival.entry.value)}`;
       yield {
         title: message`brokers report different values for ${say.configKey(key)} of ${resourcesInShort(alike)}`,
         text: [
           message`brokers disagree on ${say.configKey(key)} of ${say.topics(topics)}`,
           message`${report(one, other)}, and ${report(other, one)}`,
         ],
-        about: { topics, brokers: sides.map(({ server }) => brokerAt(cluster, server)), configKeys: [key] },
+        about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
         count: alike.length,
         ...spanOf(sides.map(({ first }) => first)),
-        ...aboutResource({ typeName: 'TOPIC', name: resource.name }),
-        evidence: { view: 'timeline', resource: topics[0], configKey: key },
+        ...aboutResource(topic),
+        evidence: { view: 'timeline', resource: topic, configKey: key },
       };
     }
   },
 };
 
 /** A period in which one broker reported one value. `isOnly` means that the broker never reported another value. */
-type BrokerRun = Run & { readonly server: Server; readonly isOnly: boolean };
+type BrokerRun = Run & { readonly broker: Broker; readonly server: Server; readonly isOnly: boolean };
 
 interface Disagreement {
   readonly resource: ConfigResource;
+  readonly topic: Topic;
   readonly key: string;
   readonly sides: readonly [BrokerRun, BrokerRun];
 }
@@ -68,11 +65,11 @@ interface Disagreement {
 function* disagreements(cluster: Cluster, resource: ConfigResource): Generator<Disagreement> {
   const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));
   if (keys.size === 0) return;
-  const byBroker = [...indexed(resource.descriptions, ({ server }) => brokerAt(cluster, server)).values()];
+  const byBroker = [...descriptionsByBroker(cluster, resource)];
   if (byBroker.length < 2) return;
-  const all = byBroker.flatMap((descriptions) =>
+  const all = byBroker.flatMap(([broker, descriptions]) =>
     [...runsOf(descriptions, (key) => keys.has(key) && !isSecretConfig(TOPIC, key)).values()].flatMap((runs) =>
-      runs.map((run): BrokerRun => ({ ...run, server: descriptions[0].server, isOnly: runs.length === 1 })),
+      runs.map((run): BrokerRun => ({ ...run, broker, server: descriptions[0].server, isOnly: runs.length === 1 })),
     ),
   );
   const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));
@@ -89,7 +86,7 @@ function* disagreements(cluster: Cluster, resource: ConfigResource): Generator<D
       );
     const one = runs.find(opponentOf);
     const other = one && opponentOf(one);
-    if (one && other) yield { resource, key, sides: [one, other] };
+    if (one && other) yield { resource, topic: topicOfConfig(cluster, { resource, server: one.server }), key, sides: [one, other] };
   }
 }
 

@@ -1,9 +1,8 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { topicAt } from '../../entities/topics.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { aboutResource } from '../../findings/rule.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
+import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort, valueMessage } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
@@ -22,7 +21,7 @@ export const replicasShort: Rule = {
   },
   *find(cluster) {
     for (const alike of grouped(shortTopics(cluster), ({ replicas, required }) => [replicas, required.value])) {
-      const [{ resource, server, replicas, required }] = alike;
+      const [{ resource, topic, server, replicas, required }] = alike;
       const topics = alike.map(({ topic }) => topic);
       const isOneSource = alike.every((each) => each.required.source === required.source);
       const value = isOneSource ? sourcedMessage(resource, KEY, required) : valueMessage(KEY, required.value);
@@ -37,8 +36,8 @@ export const replicasShort: Rule = {
         count: alike.length,
         ...spanOf(alike.map((each) => each.required.at)),
         server,
-        ...aboutResource({ typeName: 'TOPIC', name: resource.name }),
-        evidence: { view: 'timeline', resource: topics[0], configKey: KEY },
+        ...aboutResource(topic),
+        evidence: { view: 'timeline', resource: topic, configKey: KEY },
       };
     }
   },
@@ -47,11 +46,11 @@ export const replicasShort: Rule = {
 function* shortTopics(cluster: Cluster) {
   const { configs } = cluster;
   for (const { resource, server } of configs.inEachCluster(TOPIC)) {
-    const partition = cluster.topics.partition(resource.name, 0, server);
+    const topic = topicOfConfig(cluster, { resource, server });
+    const partition = topic.stateOf(0);
     if (!partition?.replicas.length) continue;
     const replicas = partition.replicas.length;
     const required = configs.valueAt(resource, KEY, undefined, server);
-    if (required !== null && Number(required.value) > replicas)
-      yield { resource, topic: topicAt(cluster, resource.name, server), server: partition.server, replicas, required };
+    if (required !== null && Number(required.value) > replicas) yield { resource, topic, server: partition.server, replicas, required };
   }
 }

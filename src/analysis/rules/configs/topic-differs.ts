@@ -3,7 +3,7 @@ import { type Message, message, messageText, plain } from '../../../contract/mes
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -130,13 +130,13 @@ const reshapedTopics = derived((cluster) => {
   const reshapings = adminOperations(cluster).flatMap((each) =>
     each.kind === 'partitions-added' || each.kind === 'reassigned' || each.kind === 'topic-deleted' ? each : [],
   );
-  return new Set(reshapings.map(({ topic, origin }) => topicAt(cluster, topic, origin.server)));
+  return new Set(reshapings.map(({ topic }) => topic));
 });
 
 function* layoutDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
-  const { resource, layout, server } = write;
+  const { layout } = write;
   if (layout === null) return;
-  const existing = isAccepted(write) ? null : topicAt(cluster, resource.name, server);
+  const existing = isAccepted(write) ? null : topicOfConfig(cluster, write);
   if (existing && reshapedTopics(cluster).has(existing)) return;
   const [partitions, replicas] = existing
     ? [existing.partitionCount, existing.stateOf(0)?.replicas.length]

@@ -1,10 +1,9 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Group } from '../../entities/groups.ts';
-import { type CommittedOffset, logOf } from '../../entities/traffic.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { committedPartition, lagsByGroup } from '../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import type { Origin } from '../../model/clients.ts';
@@ -39,11 +38,11 @@ export const commitTooLow: Rule = {
       'If it does, commit that offset plus one.',
   },
   *find(cluster) {
-    for (const [group, lags] of lagsByGroup(cluster)) {
-      const moved = lags.filter((lag) => lag.commits > 1 && logOf(cluster, lag)?.highWatermark.seen);
+    for (const [group, lags] of offsetsByGroup(cluster)) {
+      const moved = lags.filter((lag) => lag.commits > 1 && lag.log?.highWatermark.seen);
       for (const ofTopic of indexed(moved, ({ topic }) => topic).values()) {
         const found = detect(cluster, ofTopic);
-        if (found !== null) yield describe(cluster, group, found);
+        if (found !== null) yield describe(group, found);
       }
     }
   },
@@ -51,9 +50,9 @@ export const commitTooLow: Rule = {
 
 /** `all` are a group's offsets in one topic. */
 function detect(cluster: Cluster, all: readonly CommittedOffset[]): LowCommits | null {
-  const short = all.filter((lag) => endsOneShort(cluster, lag));
+  const short = all.filter((lag) => endsOneShort(lag));
   // In a topic with transactions the last offset is a marker, so a commit that is one short is normal.
-  if (short.length === 0 || all.some((lag) => logOf(cluster, lag)?.skipped || everCaughtUp(cluster, lag))) return null;
+  if (short.length === 0 || all.some((lag) => lag.log?.skipped || everCaughtUp(lag))) return null;
   const lags = short.filter((lag) => hasFetchedLast(cluster, lag));
   const [example] = lags;
   const rereads = sumOf(lags, (lag) => countRereads(cluster, lag));
@@ -62,16 +61,15 @@ function detect(cluster: Cluster, all: readonly CommittedOffset[]): LowCommits |
 }
 
 /** Whether a commit ever reached the high watermark. The first value is ignored: it may predate the bug, or any record. */
-function everCaughtUp(cluster: Cluster, lag: CommittedOffset): boolean {
-  const { committed } = lag;
-  const log = logOf(cluster, lag);
+function everCaughtUp(lag: CommittedOffset): boolean {
+  const { committed, log } = lag;
   if (committed.value === log?.highWatermark.value) return true;
   return committed.points().some(({ time, value }, at) => at > 0 && value >= (log?.highWatermark.at(time) ?? Number.NaN));
 }
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
-function endsOneShort(cluster: Cluster, lag: CommittedOffset): boolean {
-  return logOf(cluster, lag)?.highWatermark.at(secondsAt(lag.committer?.last)) === (lag.committed.value ?? 0) + 1;
+function endsOneShort(lag: CommittedOffset): boolean {
+  return lag.log?.highWatermark.at(secondsAt(lag.committer?.last)) === (lag.committed.value ?? 0) + 1;
 }
 
 /** Whether the consumer fetched the record at the committed offset and did not seek back to it, and the capture has all its commits. */
@@ -88,7 +86,7 @@ function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
  * commit was for the very next record.
  */
 function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
-  const log = logOf(cluster, lag);
+  const { log } = lag;
   const end = secondsAt(cluster.capture.end);
   const points = lag.committed.points();
   return points.filter(({ time, value }, at) => {
@@ -105,11 +103,11 @@ function countRereads(cluster: Cluster, lag: CommittedOffset): number {
   ).length;
 }
 
-function describe(cluster: Cluster, group: Group, { lags, example, committer, rereads, signs }: LowCommits): Finding {
-  const partition = committedPartition(cluster, example);
+function describe(group: Group, { lags, example, committer, rereads, signs }: LowCommits): Finding {
+  const { partition } = example;
   const offset = example.committed.value ?? 0;
-  const who = fullNames([{ client: committer.client, group }]);
-  const others = lags.filter((lag) => lag !== example).map((lag) => committedPartition(cluster, lag));
+  const who = fullNames([{ origin: committer, group }]);
+  const others = lags.filter((lag) => lag !== example).map((lag) => lag.partition);
   return {
     title: message`${say.group(group)} commits the last read offset of ${say.topic(partition.topic)}, not the next`,
     text: [
@@ -124,8 +122,7 @@ function describe(cluster: Cluster, group: Group, { lags, example, committer, re
     last: committer.last,
     proof: committer.first,
     ...sentBy(committer),
-    resourceTypeName: 'GROUP',
-    resourceName: group.id,
+    ...aboutResource(group),
     evidence: { view: 'traffic', rows: 'lag', resource: group },
     subjects: [group],
   };

@@ -3,14 +3,14 @@ import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
-import { knownSince, logOf } from '../../entities/traffic.ts';
+import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
-import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
+import { aboutResource, type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
-import { committedPartition, lagsByGroup, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
@@ -95,11 +95,8 @@ function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
  */
 function mayBeJob(cluster: Cluster, { committedOffset, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
-  const since = Math.max(knownSince(cluster, committedOffset) ?? 0, secondsAt(owner?.origin.first));
-  const drainedAt = Math.max(
-    since,
-    committedOffset.committed.roseAboveAt((logOf(cluster, committedOffset)?.highWatermark.at(since) ?? 0) - 1) ?? 0,
-  );
+  const since = Math.max(knownSince(committedOffset) ?? 0, secondsAt(owner?.origin.first));
+  const drainedAt = Math.max(since, committedOffset.committed.roseAboveAt((committedOffset.log?.highWatermark.at(since) ?? 0) - 1) ?? 0);
   const hasJustStarted = owner !== null && membersOf(cluster, groupOfMember(cluster, owner))[0]?.isNew === true;
   const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
   return !isService && goneAt - from < RESTART_SECONDS;
@@ -126,7 +123,7 @@ function harmOf(cluster: Cluster, stalls: NonEmpty<CommitStall>, effect: Message
 function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
   const { group, from, to, offset, usualSeconds, committedOffset } = stall;
-  const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => committedPartition(cluster, each)));
+  const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => each.partition));
   const byTopic = indexed(partitions, ({ topic }) => topic);
   const topics = [...byTopic.keys()];
   const origins = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.latest ?? []);
@@ -153,8 +150,7 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
     beganBy: instantAt(from + MIN_STALL_SECONDS / 2),
     last: instantAt(to),
     proof,
-    resourceTypeName: 'GROUP',
-    resourceName: group.id,
+    ...aboutResource(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
     harm: harmOf(cluster, stalls, effect),
     subjects: [group, ...origins.map(({ client }) => client), ...topics],
@@ -178,7 +174,7 @@ function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Memb
   const [{ owner, committedOffset, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
   if (committedOffset.committer !== null || state === 'overtaken') return [];
-  const committers = new Set((lagsByGroup(cluster).get(group) ?? []).map(({ member }) => member));
+  const committers = new Set((offsetsByGroup(cluster).get(group) ?? []).map(({ member }) => member));
   const neverCommits = (member: Member) => !committers.has(member) && wouldShow(cluster, member.latest, member.origin.last, null);
   return membersOf(cluster, group).filter((member) => member.assignment === null && neverCommits(member));
 }

@@ -2,17 +2,18 @@ import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collection
 import { message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
-import { groupAt } from '../../entities/groups.ts';
+import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic.ts';
+import type { CommittedOffset } from '../../entities/offsets.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { Harm } from '../../findings/harm.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { partitionAt, positionsOf, readerKey } from '../../inference/consumers/consumers.ts';
+import { readerKey } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, positionsOfReader } from '../../inference/consumers/readers.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { FetchPosition, Reread } from '../../model/fetch-position.ts';
+import type { Reread } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
@@ -25,7 +26,7 @@ const RETRY_MILLIS = 30_000;
 
 interface Stuck extends Reread {
   readonly position: FetchPosition;
-  readonly group: string | null;
+  readonly group: Group | null;
   readonly isRestart: boolean;
   readonly isOver: boolean;
 }
@@ -45,11 +46,7 @@ export const consumerStuck: Rule = {
     const all = [...seekingBack(cluster), ...restarting(cluster)].filter(
       ({ count, first, last }) => count >= MIN_READS && elapsed(first, last) >= MIN_MILLIS,
     );
-    const keyOf = ({ group, position, isOver }: Stuck) => [
-      group ?? position.origin.client.serial,
-      partitionAt(cluster, position).topic,
-      isOver,
-    ];
+    const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.origin.client.serial, position.topic, isOver];
     for (const same of grouped(all, keyOf)) yield describe(cluster, same);
   },
 };
@@ -58,7 +55,7 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
   const rereads = positionsOf(cluster)
     .filter(({ reread }) => reread !== null)
     .flatMap((position) => [position.longestReread, position.reread].flatMap((reread) => (reread ? { ...reread, position } : [])));
-  for (const same of grouped(rereads, ({ position, offset }) => [readerKey(cluster, position), offset]).flatMap(byProcess)) {
+  for (const same of grouped(rereads, ({ position, offset }) => [readerKey(position), offset]).flatMap(byProcess)) {
     const count = sumOf(same, (each) => each.count);
     if (count < MIN_READS) continue;
     const { position, offset } = same.at(-1) ?? same[0];
@@ -71,9 +68,9 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
     );
     const lags = lagsOfReader(cluster, position);
     const lag = lags.length === 1 ? lags[0] : committedAt(lags, offset, last);
-    const group = lag?.group ?? cluster.groups.groupOf(position.origin.client, position.topic);
-    const isReload = cluster.fetchers.timesListed(position.origin.client, position.partition, offset) >= count / 3;
-    if (isReload && !isRebalancing(cluster, group, position, count)) continue;
+    const group = lag?.group ?? position.group;
+    const isReload = cluster.fetchers.timesListed(position.origin.client, position.partition.index, offset) >= count / 3;
+    if (isReload && !isRebalancing(cluster, group, count)) continue;
     const commit = lag?.committed.last;
     const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
     const isOver = hasCommitted || hasReadOn || offset !== position.reread?.offset;
@@ -95,8 +92,8 @@ function committedAt(lags: readonly CommittedOffset[], offset: number, time: Pac
 }
 
 /** Whether rebalances explain the rereads: each rebalance sends a consumer back to its committed offset. */
-function isRebalancing(cluster: Cluster, group: string | null, { origin }: FetchPosition, reads: number): boolean {
-  return group !== null && (memberships(cluster).get(groupAt(cluster, group, origin.server))?.rebalances?.count ?? 0) >= reads / 2;
+function isRebalancing(cluster: Cluster, group: Group | null, reads: number): boolean {
+  return group !== null && (memberships(cluster).get(group)?.rebalances?.count ?? 0) >= reads / 2;
 }
 
 /**
@@ -117,7 +114,7 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
     // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
       lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
-    if (position.deliveredTo - nextRecord(logOf(cluster, lag)?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
+    if (position.deliveredTo - nextRecord(lag.log?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
     yield { offset, count: same.length, ...span, position, group: lag.group, isRestart: true, isOver: lag.committed.value !== offset };
   }
 }
@@ -130,14 +127,12 @@ function harmOf({ first, last, isOver }: Stuck): Harm | null {
 function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
   const [stuck] = same;
   const { position, offset, count, first, last, isRestart, isOver } = stuck;
-  const { origin } = position;
-  const partition = partitionAt(cluster, position);
-  const { topic } = partition;
-  const consumer = { client: origin.client, group: stuck.group === null ? null : groupAt(cluster, stuck.group, origin.server) };
+  const { origin, topic, partition } = position;
+  const consumer = { origin, group: stuck.group };
   const about = { ...aboutConsumers([consumer]), topics: [topic] };
-  const waiting = (partitionOf(cluster, position.topic, position.partition, origin.server)?.highWatermark.value ?? offset) - offset;
+  const waiting = (partition.log?.highWatermark.value ?? offset) - offset;
   const others = new Set(same.map((each) => each.position.partition)).size - 1;
-  const mayFail = isRestart || !isRebalancing(cluster, stuck.group, position, count);
+  const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
 
   const isStuckAt = message`${isOver ? 'was' : 'is'} stuck at offset ${offset}`;
   const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
@@ -154,8 +149,7 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
     count,
     ...spanOf(same),
     ...sentBy(origin),
-    resourceTypeName: 'TOPIC',
-    resourceName: topic.name,
+    ...aboutResource(topic),
     // Each restart may have another client id.
     evidence: { view: 'lines', apis: [FETCH], ...(isRestart ? { resource: topic } : { clients: about.clients }) },
     harm: harmOf(stuck),

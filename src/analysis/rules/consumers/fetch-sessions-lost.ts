@@ -1,7 +1,8 @@
 import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
-import { type Broker, brokerAt } from '../../entities/brokers.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import { fetchersByBroker } from '../../entities/positions.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
@@ -48,7 +49,7 @@ export const fetchSessionsLost: Rule = {
       'Otherwise raise max.incremental.fetch.session.cache.slots on the broker.',
   },
   *find(cluster) {
-    for (const [broker, fetchers] of indexed(cluster.fetchers.all(), ({ latest }) => brokerAt(cluster, latest.origin.server))) {
+    for (const [broker, fetchers] of fetchersByBroker(cluster)) {
       const [evicted, ...moreEvicted] = lossesOf(fetchers, 'sessionsEvicted');
       if (evicted) yield describe(cluster, broker, [evicted, ...moreEvicted], evictionCause(fetchers));
       const [refused, ...moreRefused] = lossesOf(fetchers, 'wrongEpochs');

@@ -3,20 +3,19 @@ import { message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
-import { partitionOf } from '../../entities/traffic.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
-import { grewAt, partitionAt, positionsOf } from '../../inference/consumers/consumers.ts';
+import { grewAt } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, startsIn } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { FetchPosition } from '../../model/fetch-position.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { aboutConsumers, consumerOf, countedPartitions, fullNames } from './shared/wording.ts';
+import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
 
 /** The time in which records arrived in a partition and a connection did not fetch them. */
 interface Stop extends Span {
@@ -36,26 +35,26 @@ export const fetchingStopped: Rule = {
   causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
     const stops = positionsOf(cluster).flatMap((position) => stopOf(cluster, position) ?? []);
-    for (const same of grouped(stops, ({ position }) => [position.origin.client.serial, partitionAt(cluster, position).topic])) {
-      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS) yield describe(cluster, same);
+    for (const same of grouped(stops, ({ position }) => [position.origin.client.serial, position.topic])) {
+      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS) yield describe(same);
     }
   },
 };
 
 function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
-  const { origin, topic, partition, deliveredTo, catchUps, longestPauseMillis } = position;
+  const { origin, partition, deliveredTo, catchUps, longestPauseMillis } = position;
   const lastRead = position.behind?.seen;
   const allowedSeconds = Math.max(MIN_STALL_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
   if (!lastRead || secondsAt(cluster.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
   // A consumer with a backlog stops fetching whenever its buffer is full.
   if (catchUps <= MIN_INTERVALS || position.wait !== null || position.errorCode !== 0) return null;
 
-  const end = partitionOf(cluster, topic, partition, origin.server)?.highWatermark;
+  const end = partition.log?.highWatermark;
   if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
   const closed = connectionOf(cluster, origin)?.ended ?? null;
   const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
   const from = Math.max(secondsAt(lastRead), end.roseAboveAt(Math.max(deliveredTo, position.offset)) ?? to);
-  if (to - from < allowedSeconds || !wouldShow(cluster, origin, lastRead, closed) || !grewAt(cluster, position, from, to)) return null;
+  if (to - from < allowedSeconds || !wouldShow(cluster, origin, lastRead, closed) || !grewAt(position, from, to)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
   if (lagsOfReader(cluster, position).length > 0 || mayBeReassigned(cluster, position, secondsAt(lastRead))) return null;
@@ -63,33 +62,31 @@ function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
 }
 
 /** Whether, after `since`, another connection began to read the partition or the consumer's group rebalanced. */
-function mayBeReassigned(cluster: Cluster, position: FetchPosition, since: number): boolean {
-  const { group } = consumerOf(cluster, position);
+function mayBeReassigned(cluster: Cluster, { group, partition }: FetchPosition, since: number): boolean {
   const rebalancedAt = secondsAt(group && memberships(cluster).get(group)?.rebalances?.last);
-  return startsIn(cluster, position).latest > since || rebalancedAt > since;
+  return startsIn(cluster, partition).latest > since || rebalancedAt > since;
 }
 
-function describe(cluster: Cluster, stops: NonEmpty<Stop>): Finding {
+function describe(stops: NonEmpty<Stop>): Finding {
   const [{ position, from, to }] = stops;
-  const consumer = consumerOf(cluster, position);
-  const { topic } = partitionAt(cluster, position);
-  const partitions = stops.map((stop) => partitionAt(cluster, stop.position));
+  const { client } = position.origin;
+  const { topic } = position;
+  const partitions = stops.map((stop) => stop.position.partition);
   const records = sumOf(stops, (stop) => stop.records);
   return {
-    title: message`${say.client(consumer.client)} stopped fetching ${countedPartitions(partitions)}`,
+    title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
-      message`${fullNames([consumer])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
+      message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
       message`in the following ${say.duration((to - from) * 1000)}, ${say.counted(records, 'record')} arrived and were not read`,
     ],
     doubt: message`the capture cannot tell a hang from a pause or a reassignment`,
-    about: { ...aboutConsumers([consumer]), topics: [topic] },
+    about: { ...aboutConsumers([position]), topics: [topic] },
     count: records,
     first: position.behind?.seen ?? null,
     last: instantAt(to),
     ...sentBy(position.origin),
-    resourceTypeName: 'TOPIC',
-    resourceName: topic.name,
-    evidence: { view: 'lines', apis: [FETCH], clients: [consumer.client] },
-    subjects: [consumer.client, topic],
+    ...aboutResource(topic),
+    evidence: { view: 'lines', apis: [FETCH], clients: [client] },
+    subjects: [client, topic],
   };
 }

@@ -1,23 +1,20 @@
 import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import { groupAt } from '../../entities/groups.ts';
-import { likelyName, topicAt } from '../../entities/topics.ts';
-import { committedOffsetsOf, knownSince, lagAt, logOf, partitionOf } from '../../entities/traffic.ts';
+import type { Group } from '../../entities/groups.ts';
+import { committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import { countClients } from '../../findings/harm.ts';
-import { type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { positionsOf } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader } from '../../inference/consumers/readers.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { FetchPosition } from '../../model/fetch-position.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
-import type { PartitionLog } from '../../model/traffic.ts';
 import { shortName } from './shared/wording.ts';
 
 /**
@@ -33,9 +30,8 @@ const DOMINANT_SHARE = 0.8;
 /** The lag of one group, or of one consumer, in one topic. */
 interface TopicLag {
   readonly origins: NonEmpty<Origin>;
-  readonly group: string | null;
-  /** The topic's name or id as the model has it, not an entity: there may be 50,000 topics, and few of them need resolving. */
-  readonly topic: string;
+  readonly group: Group | null;
+  readonly topic: Topic;
   readonly partitions: readonly { readonly log: PartitionLog | undefined; readonly lag: readonly Point[] }[];
 }
 
@@ -72,7 +68,7 @@ export const lagGrowing: Rule = {
   *find(cluster) {
     for (const topicLag of topicLags(cluster)) {
       const growth = detectGrowth(topicLag);
-      if (growth !== null) yield describe(cluster, topicLag, growth);
+      if (growth !== null) yield describe(topicLag, growth);
     }
   },
 };
@@ -101,18 +97,18 @@ function endAt(log: PartitionLog | undefined, time: number): number {
 
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
 function* byCommits(cluster: Cluster): Generator<TopicLag> {
-  const lags = committedOffsetsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(cluster, lag) !== null);
+  const lags = committedOffsetsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(lag) !== null);
   for (const same of groupedWithin(
     lags,
     ({ topic }) => topic,
-    ({ group, server }) => groupAt(cluster, group, server),
+    ({ group }) => group.serial,
   )) {
     const [origin, ...others] = same.flatMap(({ committer }) => committer ?? []);
     const partitions = same.map((lag) => {
       const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
-      const since = knownSince(cluster, lag) ?? 0;
+      const since = knownSince(lag) ?? 0;
       const known = times.filter((time, index) => time >= since && time > (times[index - 1] ?? 0));
-      return { log: logOf(cluster, lag), lag: known.map((time) => ({ time, value: lagAt(cluster, lag, time) })) };
+      return { log: lag.log, lag: known.map((time) => ({ time, value: lagAt(lag, time) })) };
     });
     if (origin !== undefined) yield { origins: [origin, ...others], group: same[0].group, topic: same[0].topic, partitions };
   }
@@ -126,16 +122,16 @@ function* byFetches(cluster: Cluster): Generator<TopicLag> {
   const positions = positionsOf(cluster).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
   const byClientId = groupedWithin(
     positions,
-    ({ topic }) => likelyName(cluster, topic),
-    ({ origin }) => [origin.client.serial, clusterIdOf(cluster, origin.server)],
+    ({ topic }) => topic.likely,
+    ({ origin }) => origin.client.serial,
   );
   for (const same of [...byClientId].flatMap(byProcess)) {
     const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfReader(cluster, position).some(({ commits }) => commits > 0))) continue;
     const newest = new Map(same.map((position) => [position.partition, position]));
-    const partitions = [...newest.values()].map(({ origin, topic, partition, behind }) => ({
-      log: partitionOf(cluster, topic, partition, origin.server),
+    const partitions = [...newest.values()].map(({ partition, behind }) => ({
+      log: partition.log,
       lag: behind?.points() ?? [],
     }));
     yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
@@ -149,24 +145,22 @@ function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[
   return grouped(positions, ({ partition }) => partition).some(overlap) ? grouped(positions, ({ origin }) => origin.endpoint) : [positions];
 }
 
-/** The index of the partition that accounts for most of the growth, if there is one. */
-function dominantPartition({ partitions }: TopicLag, { from, peak }: Growth): number | undefined {
+/** The partition that accounts for most of the growth, if there is one. */
+function dominantPartition({ partitions }: TopicLag, { from, peak }: Growth): Partition | undefined {
   const growthOf = (lag: readonly Point[]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
   return partitions.find(({ lag }) => growthOf(lag) > DOMINANT_SHARE * (peak.value - from.value))?.log?.partition;
 }
 
-function describe(cluster: Cluster, topicLag: TopicLag, growth: Growth): Finding {
-  const { origins } = topicLag;
+function describe(topicLag: TopicLag, growth: Growth): Finding {
+  const { origins, topic, group } = topicLag;
   const [origin] = origins;
   const { from, peak, end, latest, produced, isRecovering } = growth;
-  const topic = topicAt(cluster, topicLag.topic, origin.server);
-  const group = topicLag.group === null ? null : groupAt(cluster, topicLag.group, origin.server);
   const groups = group === null ? [] : [group];
   const clients = origins.map(({ client }) => client);
   const dominant = dominantPartition(topicLag, growth);
   const millis = (peak.time - from.time) * 1000;
 
-  const who = shortName({ client: origin.client, group });
+  const who = shortName({ origin, group });
   const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
   // The tables show the lag at the start and end of the capture, which also includes the records written since the last commit.
   const measured = group === null ? '' : ', measured at its commits';
@@ -183,15 +177,13 @@ function describe(cluster: Cluster, topicLag: TopicLag, growth: Growth): Finding
     count: peak.value,
     first: instantAt(from.time),
     last: instantAt((end ?? latest).time),
-    ...(group === null
-      ? { ...sentBy(origin), resourceTypeName: 'TOPIC', resourceName: topic.name }
-      : { resourceTypeName: 'GROUP', resourceName: group.id }),
+    ...(group === null ? { ...sentBy(origin), ...aboutResource(topic) } : aboutResource(group)),
     proof: latestRequest(origins),
     evidence:
       group === null
         ? { view: 'lines', apis: [FETCH], clients }
         : { view: 'traffic', rows: 'lag', resource: group, asOf: isRecovering ? instantAt(peak.time) : null },
     harm: isRecovering ? null : { kind: 'blocked', clients: countClients(origins), millis, effect: title },
-    subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [topic.partition(dominant)]), topic],
+    subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [dominant]), topic],
   };
 }

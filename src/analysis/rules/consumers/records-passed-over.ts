@@ -2,23 +2,20 @@ import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../../protocol/schema/error-codes.ts';
-import { likelyTopicAt } from '../../entities/topics.ts';
-import { partitionOf } from '../../entities/traffic.ts';
-import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
+import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
+import { aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { partitionAt, positionsOf, readerKey } from '../../inference/consumers/consumers.ts';
+import { readerKey } from '../../inference/consumers/consumers.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { FetchPosition, OffsetReset } from '../../model/fetch-position.ts';
+import type { OffsetReset } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
+import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 
 /** An offset reset, completed with information from other connections. Offsets that the capture doesn't show are -1. */
-interface Jump extends OffsetReset {
-  readonly topic: string;
-  readonly partition: number;
+interface Jump extends OffsetReset, Reading {
   /**
    * The direction of the reset. If no reset was seen: `beyond` if the offset is known to be past the end of the log, otherwise `unknown`.
    */
@@ -44,20 +41,20 @@ export const recordsPassedOver: Rule = {
   causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
   *find(cluster) {
     const all = positionsOf(cluster).flatMap((position) => jumpOf(cluster, position) ?? []);
-    const distinct = grouped(all, (jump) => [readerKey(cluster, jump), jump.from]).map(([jump]) => jump);
-    const keyOf = (jump: Jump) => [jump.origin.client.id, partitionAt(cluster, jump).topic, jump.kind];
-    for (const jumps of grouped(distinct, keyOf)) yield describe(cluster, jumps);
+    const distinct = grouped(all, (jump) => [readerKey(jump), jump.from]).map(([jump]) => jump);
+    const keyOf = (jump: Jump) => [jump.origin.client.id, jump.topic, jump.kind];
+    for (const jumps of grouped(distinct, keyOf)) yield describe(jumps);
   },
 };
 
 /** Null if the offset was valid after all, as when it was served later: a follower or a new leader was just behind (KIP-392). */
 function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
-  const { reset, topic, partition } = position;
+  const { reset, topic, partition, group } = position;
   if (reset === null) return null;
   const { origin, from } = reset;
   const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.origin.first, origin.last);
   const to = reset.to >= 0 ? reset.to : (positionsOfReader(cluster, position).find(isNext)?.firstOffset ?? -1);
-  const log = partitionOf(cluster, topic, partition, origin.server);
+  const { log } = partition;
   const logStart = reset.logStart >= 0 ? reset.logStart : (log?.logStartOffset ?? -1);
   const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(origin.last)) ?? -1);
   if (to < 0 ? isInLog : to === from) return null;
@@ -65,33 +62,29 @@ function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
   // A high watermark from long before proves nothing, because the log may have grown since.
   const isEndKnown = elapsed(log?.highWatermark.seen ?? null, origin.first) < PROPAGATION_MILLIS;
   const unmoved = isEndKnown && from > Math.max(logEnd, logStart) ? 'beyond' : 'unknown';
-  return { ...reset, topic, partition, to, logStart, logEnd, kind: from < 0 || to < 0 ? unmoved : to > from ? 'forward' : 'back' };
+  return { ...reset, topic, partition, group, to, logStart, logEnd, kind: from < 0 || to < 0 ? unmoved : to > from ? 'forward' : 'back' };
 }
 
-function describe(cluster: Cluster, jumps: NonEmpty<Jump>): Finding {
+function describe(jumps: NonEmpty<Jump>): Finding {
   const [jump] = jumps;
-  const { origin } = jump;
-  const consumer = consumerOf(cluster, jump);
-  const consumers = jumps.map((each) => consumerOf(cluster, each));
-  const { topic } = partitionAt(cluster, jump);
-  const where = say.partitions(jumps.map((each) => partitionAt(cluster, each)));
+  const { origin, topic } = jump;
+  const where = say.partitions(jumps.map((each) => each.partition));
   const skipped = jump.kind === 'forward' ? sumOf(jumps, ({ from, to, skippedBefore }) => to - from + skippedBefore) : 0;
 
   // Offsets also count transaction markers and compacted records, so the sentence says "up to".
   const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
-  const effect = message`${fullNames(consumers)} ${did} in ${where}`;
+  const effect = message`${fullNames(jumps)} ${did} in ${where}`;
   return {
-    title: message`${shortName(consumer)} ${did} of ${say.topic(topic)}`,
+    title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
     text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
-    about: { ...aboutConsumers(consumers), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
+    about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
     count: jumps.length,
     ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
     ...sentBy(origin),
-    resourceTypeName: 'TOPIC',
-    resourceName: topic.name,
+    ...aboutResource(topic),
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
     harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
-    subjects: [likelyTopicAt(cluster, jump.topic, origin.server)],
+    subjects: [topic.likely],
   };
 }
 

@@ -1,19 +1,19 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import { type Writer, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
-import { partitionOf } from '../../entities/traffic.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
-import { partitionAt, positionsOf, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import { type FetchPosition, type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
-import type { TransactionalWriter } from '../../model/transactions.ts';
-import { aboutConsumers, consumerOf, fullNames } from './shared/wording.ts';
+import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
+import { aboutConsumers, fullNames } from './shared/wording.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
 const MIN_MILLIS = 10_000;
@@ -24,7 +24,7 @@ interface Blocked {
   readonly position: FetchPosition;
   readonly wait: StableOffsetWait;
   /** The producer that began a transaction at the last stable offset. */
-  readonly owner: TransactionalWriter | undefined;
+  readonly owner: Writer | undefined;
   /** True if every producer that may own the transaction has stopped writing. Null if the capture would not show their requests. */
   readonly isAbandoned: boolean | null;
 }
@@ -46,16 +46,16 @@ export const transactionOpen: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   *find(cluster) {
     const all = [...blockedIn(cluster)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
-    const keyOf = ({ position, owner, wait }: Blocked) => [partitionAt(cluster, position).topic, owner?.transactionalId, wait.isOver];
-    for (const same of grouped(all, keyOf)) yield describe(cluster, same);
+    const keyOf = ({ position, owner, wait }: Blocked) => [position.topic, owner?.transactionalId, wait.isOver];
+    for (const same of grouped(all, keyOf)) yield describe(same);
   },
 };
 
 const writersIndex = derived((cluster) => {
-  const all = [...cluster.transactions.writers.values()];
+  const all = writersOf(cluster);
   return {
-    byPartition: indexed(all, (writer) => partitionAt(cluster, writer)),
-    byNumberAndServer: indexed(all, ({ partition, origin }) => `${partition} ${origin.server}`),
+    byPartition: indexed(all, (writer) => writer.partition),
+    byNumberAndServer: indexed(all, ({ partition, origin }) => `${partition.index} ${origin.server}`),
     byId: indexed(all, ({ transactionalId }) => transactionalId),
   };
 });
@@ -66,27 +66,27 @@ function* blockedIn(cluster: Cluster): Generator<Blocked> {
     if (!wait) continue;
     const { byPartition, byId } = writersIndex(cluster);
     const owner = writerAt(cluster, position, wait.offset);
-    const suspects = (owner ? byId.get(owner.transactionalId) : byPartition.get(partitionAt(cluster, position))) ?? [];
+    const suspects = (owner ? byId.get(owner.transactionalId) : byPartition.get(position.partition)) ?? [];
     // The end of the transaction may be visible only on another connection.
-    const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset ?? 0;
+    const stable = position.partition.log?.lastStableOffset ?? 0;
     const isOver = wait.isOver || stable > wait.offset;
     yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(cluster, suspects, wait) };
   }
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
-function writerAt(cluster: Cluster, position: FetchPosition, offset: number): TransactionalWriter | undefined {
+function writerAt(cluster: Cluster, position: FetchPosition, offset: number): Writer | undefined {
   const { byPartition, byNumberAndServer } = writersIndex(cluster);
-  const partition = partitionAt(cluster, position);
-  const beganThere = ({ starts }: TransactionalWriter) => starts.includes(offset);
+  const { partition } = position;
+  const beganThere = ({ starts }: Writer) => starts.includes(offset);
   const certain = byPartition.get(partition)?.find(beganThere);
   if (certain !== undefined) return certain;
-  const alike = byNumberAndServer.get(`${position.partition} ${position.origin.server}`)?.filter(beganThere) ?? [];
-  return guessByTopic(partition.topic, alike, (writer) => partitionAt(cluster, writer).topic);
+  const alike = byNumberAndServer.get(`${partition.index} ${position.origin.server}`)?.filter(beganThere) ?? [];
+  return guessByTopic(partition.topic, alike);
 }
 
 /** Null if the writers seem to have stopped, but the capture would not show their requests. */
-function haveStoppedWriting(cluster: Cluster, writers: readonly TransactionalWriter[], { until }: StableOffsetWait): boolean | null {
+function haveStoppedWriting(cluster: Cluster, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
   if (!writers.every(({ origin }) => elapsed(origin.last, until.last) >= MIN_MILLIS)) return false;
   return writers.length > 0 && writers.every(({ origin }) => wouldShow(cluster, origin, origin.last, until.last)) ? true : null;
 }
@@ -105,15 +105,15 @@ function harmOf(same: NonEmpty<Blocked>): Harm | null {
 }
 
 /** `same` are the consumers that one transaction blocks in one topic, with the longest wait first. */
-function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
+function describe(same: NonEmpty<Blocked>): Finding {
   const [{ position, wait, owner }] = same;
-  const { topic } = partitionAt(cluster, position);
-  const consumers = same.map((each) => consumerOf(cluster, each.position));
-  const byPartition = indexed(same, (each) => partitionAt(cluster, each.position));
+  const { topic } = position;
+  const consumers = same.map((each) => each.position);
+  const byPartition = indexed(same, (each) => each.position.partition);
   const records = sumOf([...byPartition.values()], ([longest]) => longest.wait.highWatermark - longest.wait.offset);
   const { clients: readers, groups } = aboutConsumers(consumers);
   const clients = owner ? [owner.origin.client, ...readers] : readers;
-  const isOwnerCertain = owner !== undefined && partitionAt(cluster, owner).topic === topic;
+  const isOwnerCertain = owner !== undefined && owner.topic === topic;
 
   const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.origin.client)}`;
   const duration = say.duration(waitMillis(wait));
@@ -135,8 +135,7 @@ function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
     first: wait.first,
     last: wait.until.last,
     ...(owner ? sentBy(owner.origin) : { server: position.origin.server }),
-    resourceTypeName: 'TOPIC',
-    resourceName: topic.name,
+    ...aboutResource(topic),
     proof: owner && !isAfter(owner.origin.first, wait.first) ? owner.origin.first : null,
     evidence: { view: 'lines', apis: owner ? apiKeysOf('Produce', 'EndTxn') : [FETCH], clients: [(owner ?? position).origin.client] },
     harm: harmOf(same),

@@ -1,8 +1,8 @@
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { groupAt } from '../../entities/groups.ts';
+import { topicsByGroup } from '../../entities/assignments.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
-import { type Topic, topicAt } from '../../entities/topics.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
@@ -38,11 +38,8 @@ export const assignmentEmpty: Rule = {
       'records, first choose its auto.offset.reset, and then give it its own group.id.',
   },
   *find(cluster) {
-    const byGroup = indexed(cluster.groups.subscriptions(), ({ groupId, server }) =>
-      groupId === null ? null : groupAt(cluster, groupId, server),
-    );
     for (const membership of memberships(cluster).values()) {
-      const topics = unique(byGroup.get(membership.group) ?? [], ({ topic, server }) => topicAt(cluster, topic, server));
+      const topics = [...(topicsByGroup(cluster).get(membership.group) ?? [])];
       const found = topics.length === 0 ? null : detect(cluster, membership, topics);
       if (found !== null) yield describe(cluster, membership, topics, found);
     }

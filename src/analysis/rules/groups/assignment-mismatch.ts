@@ -1,12 +1,13 @@
-import { unique } from '../../../base/collections.ts';
+import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
-import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';
+import { offsetsByGroup } from '../../entities/offsets.ts';
+import type { Partition, Topic } from '../../entities/topics.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
-import { lagsByGroup } from '../../inference/consumers/consumers.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -69,29 +70,27 @@ export const assignmentMismatch: Rule = {
   },
 };
 
-function wrongAssignmentOf(cluster: Cluster, { group, server }: Rebalance, participant: Participant): WrongAssignment | null {
-  const { member, topics, assignment } = participant;
-  const names = new Set(topics);
-  const given = assignment?.find(({ topic, partitions }) => partitions.length > 0 && !names.has(topic));
-  if (topics === undefined || given === undefined) return null;
+function wrongAssignmentOf(cluster: Cluster, { group }: Rebalance, participant: Participant): WrongAssignment | null {
+  const subscribed = subscribedTopics(cluster, participant);
+  if (subscribed === null) return null;
+  const [assigned, wanted] = [assignedPartitions(cluster, participant), new Set(subscribed)];
+  const topic = assigned.find((partition) => !wanted.has(partition.topic))?.topic;
+  if (topic === undefined) return null;
   // A member that subscribes by pattern may read the topic anyway, which its commits show.
-  const lags = lagsByGroup(cluster).get(group) ?? [];
-  if (lags.some((lag) => lag.member === member && lag.topic === given.topic)) return null;
-  const topic = topicAt(cluster, given.topic, server);
-  const subscribed = topics.map((name) => topicAt(cluster, name, server));
-  return { participant, subscribed, topic, partitions: given.partitions.map((index) => topic.partition(index)) };
+  const lags = offsetsByGroup(cluster).get(group) ?? [];
+  if (lags.some((lag) => lag.member === participant.member && lag.topic === topic)) return null;
+  return { participant, subscribed, topic, partitions: assigned.filter((partition) => partition.topic === topic) };
 }
 
 /** Existing topics that nobody was assigned, and that only members other than the leader subscribe to. */
-function unassignedTopics(cluster: Cluster, { leader, participants, server }: Rebalance): Topic[] {
+function unassignedTopics(cluster: Cluster, { leader, participants }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
-  const assigned = participants.flatMap(({ assignment = [] }) => assignment.map(({ topic }) => topic));
-  const known = new Set([...leader.topics, ...assigned]);
-  const subscribed = new Set(unique(participants, ({ topics }) => topics ?? []).flat());
-  return [...subscribed]
-    .filter((name) => !known.has(name))
-    .map((name) => topicAt(cluster, name, server))
-    .filter(({ partitionCount }) => partitionCount);
+  const topicsOf = (participant: Participant) => subscribedTopics(cluster, participant) ?? [];
+  const assigned = participants.flatMap((each) => assignedPartitions(cluster, each).map(({ topic }) => topic));
+  const known = new Set([...topicsOf(leader), ...assigned]);
+  // Members mostly share one list of topics.
+  const subscribed = new Set([...indexed(participants, ({ topics }) => topics).values()].flatMap(([first]) => topicsOf(first)));
+  return [...subscribed].filter((topic) => !known.has(topic) && topic.partitionCount);
 }
 
 function describeWrong(cluster: Cluster, group: Group, [first, ...others]: readonly WrongAssignment[]): Sentences {

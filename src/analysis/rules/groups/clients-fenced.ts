@@ -1,7 +1,7 @@
 import { grouped, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
-import { groupAt } from '../../entities/groups.ts';
+import { fencingsOf } from '../../entities/groups.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
@@ -18,12 +18,9 @@ export const clientsFenced: Rule = {
     action: 'Give each instance an id of its own, or stop the duplicate.',
   },
   *find(cluster) {
-    const all = [...cluster.exclusiveIds.fencings.values()].filter(({ origin, rival }) =>
-      mayBeOneCluster(cluster, origin.server, rival.server),
-    );
+    const all = fencingsOf(cluster).filter(({ origin, rival }) => mayBeOneCluster(cluster, origin.server, rival.server));
     for (const fencings of grouped(all, ({ group, id, origin }) => [group, id, clusterIdOf(cluster, origin.server)])) {
-      const [{ group: groupId, id, origin, takenAt, errorCode }] = fencings;
-      const group = groupId === null ? undefined : groupAt(cluster, groupId, origin.server);
+      const [{ group, id, origin, takenAt, errorCode }] = fencings;
       const sharedId = group
         ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}`
         : message`transactional.id ${say.quoted(id)}`;
@@ -43,7 +40,7 @@ export const clientsFenced: Rule = {
         count,
         ...spanOf(fencings.flatMap((each) => [each.origin.last, each.last])),
         ...sentBy(origin),
-        evidence: { view: 'trace', clients, resource: group, since: errorCode === UNRELEASED_INSTANCE_ID ? null : takenAt },
+        evidence: { view: 'trace', clients, resource: group ?? undefined, since: errorCode === UNRELEASED_INSTANCE_ID ? null : takenAt },
         harm: { kind: 'failed', count },
         subjects: fenced,
       };

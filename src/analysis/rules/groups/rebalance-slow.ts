@@ -1,7 +1,8 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
+import { assignedPartitions } from '../../entities/assignments.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
-import { type Partition, topicAt } from '../../entities/topics.ts';
+import type { Partition } from '../../entities/topics.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
@@ -133,11 +134,9 @@ function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null
 }
 
 /** The partitions that the leader assigned to static members that had not rejoined. */
-function retainedPartitions(cluster: Cluster, { participants, retained, server }: Rebalance): Partition[] {
+function retainedPartitions(cluster: Cluster, { participants, retained }: Rebalance): Partition[] {
   const ids = new Set(retained.map(({ id }) => id));
-  return participants
-    .flatMap(({ memberId, assignment = [] }) => (ids.has(memberId) ? assignment : []))
-    .flatMap(({ topic, partitions }) => partitions.map((index) => topicAt(cluster, topic, server).partition(index)));
+  return participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(cluster, each) : []));
 }
 
 /** `waited` is the beginning of the first sentence: `group "a" waited 20 s in a rebalance`. */

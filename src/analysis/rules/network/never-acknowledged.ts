@@ -1,24 +1,15 @@
 import { maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { unacknowledgedKinds } from '../../../contract/path-row.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import type { Harm } from '../../findings/harm.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isDuring, type Outage, outages } from '../../inference/brokers/outages.ts';
 import type { Cause, SignName } from '../../inference/network/causes.ts';
 import { faultsOf, isUnconfirmed, longestOf, type PathFault } from '../../inference/network/path-faults.ts';
+import { clientsOf } from '../../inference/network/paths.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import {
-  alternatives,
-  clientsOf,
-  faultFields,
-  fromAndTo,
-  idleBefore,
-  othersServed,
-  type Parties,
-  partiesOf,
-} from './shared/fault-finding.ts';
+import { alternatives, faultFields, fromAndTo, idleBefore, othersServed, type Parties, partiesOf } from './shared/fault-finding.ts';
 
 export const neverAcknowledged: Rule = {
   code: 'never-acknowledged',
@@ -64,7 +55,7 @@ function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): 
 /** The outages that explain a fault: of the server, or of a broker that is the client on this path, such as a follower. */
 function outagesBehind(cluster: Cluster, { stalls, first }: PathFault): Outage[] {
   const { server } = longestOf(stalls);
-  const nodeIds = [brokerAt(cluster, server).nodeId, ...clientsOf(cluster, stalls).map(({ nodeId }) => nodeId)];
+  const nodeIds = [...atServers(cluster, [server]).brokers, ...clientsOf(cluster, stalls)].map(({ nodeId }) => nodeId);
   return outages(cluster).filter((outage) => nodeIds.includes(outage.nodeId ?? -1) && isDuring(cluster, outage, server, first));
 }
 

@@ -1,14 +1,12 @@
 import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
-import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';
-import { flowsOf, partitionsOf } from '../../entities/traffic.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import { type Flow, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics.ts';
+import { aboutResource, atServers, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Flow, PartitionLog } from '../../model/traffic.ts';
 
 const MIN_RECORDS = 200;
 /** A hot partition receives at least this multiple of the records of the second busiest. */
@@ -46,28 +44,28 @@ interface HotPartition {
 }
 
 function* detectHotPartitions(cluster: Cluster): Generator<HotPartition> {
-  // Filter by topic name first, to avoid creating an entity for each of many idle topics.
-  const busy = new Set(partitionsOf(cluster).flatMap((log) => (written(log) >= MIN_RECORDS ? log.topic : [])));
+  const all = [...logsOf(cluster).values()];
+  const busy = new Set(all.filter((log) => written(log) >= MIN_RECORDS).map(({ topic }) => topic));
   if (busy.size === 0) return;
-  const producersOf = indexed(
-    flowsOf(cluster).filter(({ role, records, topic }) => role === 'producer' && records > 0 && busy.has(topic)),
-    ({ topic, origin }) => topicAt(cluster, topic, origin.server),
+  const captured = new Set(
+    atServers(
+      cluster,
+      unique(all, ({ server }) => server),
+    ).brokers,
   );
-  const captured = new Set(unique(partitionsOf(cluster), ({ server }) => server).map((server) => brokerAt(cluster, server)));
-  const candidates = partitionsOf(cluster).filter(({ topic }) => busy.has(topic));
-  for (const [topic, logs] of indexed(candidates, (log) => topicAt(cluster, log.topic, log.server))) {
+  const candidates = all.filter(({ topic }) => busy.has(topic));
+  for (const [topic, logs] of indexed(candidates, (log) => log.topic)) {
     const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
-    const { producer } = hot;
-    const flows = producersOf.get(topic) ?? [];
+    const { producer, partition } = hot;
+    const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
     if (producer === null || flows.length === 0 || !isHot(hot, others)) continue;
     const bytes = (written(hot) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
     const mayBeSticky = !isWrittenAlongside(hot, others);
     if (mayBeSticky && bytes <= STICKY_BYTES) continue;
     const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
-    const seenPartitions = Math.max(used, countLedBy(cluster, topic, captured));
+    const seenPartitions = Math.max(used, countLedBy(topic, captured));
     const { first, last } = spanOfFlows(flows);
     if (seenPartitions < 2 || !(elapsed(first, last) >= MIN_SECONDS * 1000)) continue;
-    const partition = topic.partition(hot.partition);
     yield { partition, records: written(hot), totalRecords: sumOf(logs, written), seenPartitions, flows, producer, mayBeSticky };
   }
 }
@@ -95,7 +93,7 @@ function describe({ partition, records, totalRecords, seenPartitions, flows, pro
     count: records,
     ...spanOfFlows(flows),
     ...sentBy(origin.client === producer.client ? producer : origin),
-    ...aboutResource({ typeName: 'TOPIC', name: topic.name }),
+    ...aboutResource(topic),
     evidence: { view: 'traffic', rows: 'partition', resource: topic },
     subjects: [partition],
   };
@@ -132,11 +130,8 @@ function isWrittenAlongside(hot: PartitionLog, others: readonly PartitionLog[]):
 }
 
 /** How many partitions of a topic these brokers lead. */
-function countLedBy(cluster: Cluster, topic: Topic, brokers: ReadonlySet<Broker>): number {
+function countLedBy(topic: Topic, brokers: ReadonlySet<Broker | null>): number {
   let count = 0;
-  for (let partition = 0; ; partition++) {
-    const state = topic.stateOf(partition);
-    if (state === undefined) return count;
-    if (brokers.has(brokerWithId(cluster, state.leader, state.server))) count++;
-  }
+  for (let index = 0; topic.stateOf(index) !== undefined; index++) if (brokers.has(topic.partition(index).leader)) count++;
+  return count;
 }

@@ -2,16 +2,14 @@ import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
-import { topicAt } from '../../entities/topics.ts';
-import { flowsOf } from '../../entities/traffic.ts';
+import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import { reportableErrors } from '../../inference/requests/triage.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Flow } from '../../model/traffic.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
@@ -46,7 +44,7 @@ export const producerStopped: Rule = {
         first: failure.last,
         last: cluster.capture.end,
         ...sentBy(failure.latest),
-        ...aboutResource({ typeName: 'TOPIC', name: topic.name }),
+        ...aboutResource(topic),
         evidence: requestsLike(failure.latest),
         harm: { kind: 'blocked', clients: clients.length, millis, effect },
         subjects: clients,
@@ -57,7 +55,7 @@ export const producerStopped: Rule = {
 
 function* silencesAfterErrors(cluster: Cluster) {
   // After a retriable error the producer may continue at a broker that isn't captured, so only other errors count.
-  const failures = reportableErrors(cluster)
+  const failures = reportedErrors(cluster)
     .map(({ failure }) => failure)
     .filter(({ origin, code, recovered }) => origin.apiKey === PRODUCE && !recovered && errorFacts(PRODUCE, code).kind === 'failure');
   if (failures.length === 0) return;
@@ -66,12 +64,12 @@ function* silencesAfterErrors(cluster: Cluster) {
   const byRequest = indexed(flows, ({ origin }) => origin);
   // A restarted producer may have another client id.
   const newest = new Map<string, Flow>();
-  for (const flow of flows) newest.set(`${flow.origin.client.host} ${topicAt(cluster, flow.topic, flow.origin.server)}`, flow);
+  for (const flow of flows) newest.set(`${flow.origin.client.host} ${flow.topic.serial}`, flow);
   for (const failure of failures) {
-    const { latest, last, resource } = failure;
-    const topic = topicAt(cluster, resource?.name ?? '', latest.server);
-    const flow = byRequest.get(latest)?.find((each) => each.topic === topic.name);
-    if (flow === undefined || isAfter((newest.get(`${latest.client.host} ${topic}`) ?? flow).first, last)) continue;
+    const { latest, last, topic } = failure;
+    if (topic === null) continue;
+    const flow = byRequest.get(latest)?.find((each) => each.topic === topic);
+    if (flow === undefined || isAfter((newest.get(`${latest.client.host} ${topic.serial}`) ?? flow).first, last)) continue;
     const [millis, pause] = [elapsed(last, cluster.capture.end), longestPause(flow)];
     const isSilent = pause !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pause);
     if (isSilent && wouldShow(cluster, { server: latest.server }, last, null)) yield { failure, topic, millis, pause };

@@ -1,6 +1,6 @@
 import { grouped, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { duplicatesOf } from '../../entities/producers.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -20,21 +20,16 @@ export const recordsDuplicated: Rule = {
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
   *find(cluster) {
-    for (const group of grouped(cluster.producers.duplicates.repeats.values(), ({ retry, isProven }) => [
-      retry.origin.client.id,
-      isProven,
-    ])) {
+    for (const group of grouped(duplicatesOf(cluster), ({ retry, isProven }) => [retry.origin.client.id, isProven])) {
       const [{ original, retry, isProven }] = group;
       const { origin, errorCode } = original;
-      const topicOf = ({ topic, origin }: typeof retry) => topicAt(cluster, topic, origin.server);
-      const topics = unique(group, (each) => topicOf(each.retry));
+      const topics = unique(group, (each) => each.retry.topic);
       const clients = unique(group, (each) => each.retry.origin.client);
       const records = sumOf(group, (each) => each.records);
       const batches = sumOf(group, (each) => each.batches);
       const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(records, 'record')} twice to ${say.topics(topics)}`;
       const after = errorCode ? say.error(errorCode) : say.duration(elapsed(origin.first, retry.origin.first));
-      const partition =
-        topics.length > 1 ? say.partitions([topicOf(retry).partition(retry.partition)]) : message`partition ${retry.partition}`;
+      const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
       const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);
       yield {
         title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.counted(records, 'duplicate record')}`,
@@ -49,7 +44,7 @@ export const recordsDuplicated: Rule = {
         count: records,
         ...spanOf(group.flatMap((each) => [each.original.origin, each.latest])),
         ...sentBy(origin),
-        ...aboutResource({ typeName: 'TOPIC', name: topicOf(retry).name }),
+        ...aboutResource(retry.topic),
         evidence: requestsLike(origin),
         harm: isProven ? { kind: 'data-at-risk', count: records, effect } : null,
         subjects: [origin.client, origin.server],

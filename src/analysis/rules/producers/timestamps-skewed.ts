@@ -1,6 +1,6 @@
 import { grouped, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { skewedRecordsOf } from '../../entities/producers.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -24,12 +24,12 @@ export const timestampsSkewed: Rule = {
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
   *find(cluster) {
-    for (const group of grouped(cluster.producers.skewed.values(), (each) => [each.origin.client.id, unitOf(each), isAhead(each)])) {
+    for (const group of grouped(skewedRecordsOf(cluster), (each) => [each.origin.client.id, unitOf(each), isAhead(each)])) {
       const [first] = group;
       const { origin, timestamp } = first;
       const unit = unitOf(first);
       const records = sumOf(group, (each) => each.records);
-      const topics = unique(group, (each) => topicAt(cluster, each.topic, each.origin.server));
+      const topics = unique(group, (each) => each.topic);
       const clients = unique(group, (each) => each.origin.client);
       const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
       const skew = say.duration(Math.abs(skewOf(origin, timestamp)));
@@ -50,7 +50,7 @@ export const timestampsSkewed: Rule = {
         count: records,
         ...spanOf(group.flatMap((each) => [each.origin, each.latest])),
         ...sentBy(origin),
-        ...aboutResource({ typeName: 'TOPIC', name: topicAt(cluster, first.topic, origin.server).name }),
+        ...aboutResource(first.topic),
         evidence: requestsLike(origin),
         harm: isLost ? { kind: 'records-lost', count: records } : null,
       };
@@ -58,9 +58,9 @@ export const timestampsSkewed: Rule = {
   },
 };
 
-const isAhead = ({ origin, timestamp }: SkewedRecords) => skewOf(origin, timestamp) > 0;
+const isAhead = ({ origin, timestamp }: Pick<SkewedRecords, 'origin' | 'timestamp'>) => skewOf(origin, timestamp) > 0;
 
 /** The time unit in which the timestamp would be plausible, if there is one. */
-function unitOf({ origin, timestamp }: SkewedRecords) {
+function unitOf({ origin, timestamp }: Pick<SkewedRecords, 'origin' | 'timestamp'>) {
   return WRONG_UNITS.find(([, millis]) => !isSkewed(origin, timestamp * millis))?.[0];
 }

@@ -1,6 +1,6 @@
-import { sumOf, unique } from '../../../base/collections.ts';
+import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { topicsWrittenBy } from '../../entities/producers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
@@ -28,7 +28,7 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   const { producer, origin, latest, ended, hasMarker, refusals, timeoutMillis } =
     transactions.find((each) => each.refusals) ?? transactions[0];
   const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
-  const topics = unique(writes, ({ log }) => topicAt(cluster, log.topic, log.server));
+  const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(cluster, each)))];
   const records = sumOf(writes, (each) => each.records);
   const count = transactions.length;
   const until = refusals?.first.first ?? ended;

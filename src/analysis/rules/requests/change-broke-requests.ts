@@ -1,6 +1,9 @@
 import { indexed } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Operation } from '../../entities/operations.ts';
+import { resourceAt } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { type About, aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -8,15 +11,13 @@ import { aclResourceMessage } from '../../findings/wording/acl-names.ts';
 import { changeMessage } from '../../findings/wording/config-changes.ts';
 import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from '../../findings/wording/operations.ts';
 import { namesInQuotas, quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
-import { resourcesAt } from '../../findings/wording/resources.ts';
+import { resourcesOf } from '../../findings/wording/resources.ts';
 import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { type CausingChange, causingChanges, doubtAbout, fixOf } from '../../inference/requests/blame.ts';
 import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
-import { reportableErrors } from '../../inference/requests/triage.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
-import type { Failure } from '../../model/errors.ts';
-import type { Operation } from '../../model/operations.ts';
 import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
 
 export const changeBrokeRequests: Rule = {
@@ -29,8 +30,8 @@ export const changeBrokeRequests: Rule = {
   },
   causedBy: ['topic-replaced'],
   *find(cluster) {
-    for (const [causingChange, errors] of indexed(reportableErrors(cluster), ({ failure }) => causingChanges(cluster).get(failure)))
-      if (causingChange !== undefined) yield describe(cluster, causingChange, summarize(cluster, errors));
+    for (const [causingChange, errors] of indexed(reportedErrors(cluster), ({ failure }) => causingChanges(cluster).get(failure)))
+      if (causingChange !== undefined) yield describe(cluster, causingChange, summarize(errors));
   },
 };
 
@@ -80,7 +81,7 @@ interface DescribedChange extends Pick<Finding, 'evidence' | 'resourceTypeName' 
 
 function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange {
   const resource = { typeName: codeName(resourceTypes, change.resource.type), name: change.resource.name };
-  const { brief, about } = resourcesAt(cluster, [resource], change.server);
+  const { brief, about } = resourcesOf([resourceAt(cluster, resource, change.server)]);
   return {
     clause: message`${say.configKey(change.key)} of ${brief} was ${change.effect === 'changed' ? 'changed' : 'set'}`,
     sentences: [changeMessage(change)],
@@ -93,10 +94,10 @@ function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange
 function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): DescribedChange {
   const isQuota = operation.kind === 'quota';
   const exposed = isQuota && operation.value === null ? loweredQuota(cluster, operation, failure) : null;
-  const about = aboutOperations(cluster, [operation]);
+  const about = aboutOperations([operation]);
   const lockout = lockoutOf(cluster, operation, failure);
   return {
-    clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle(cluster, [operation]),
+    clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
     sentences: [
       message`${say.actor(operation.origin)} ${operationMessage(cluster, operation)}`,
       exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,

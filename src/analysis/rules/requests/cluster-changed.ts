@@ -1,8 +1,8 @@
+import type { Operation } from '../../entities/operations.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
-import type { Operation } from '../../model/operations.ts';
 import { replacementFinding, replacements } from './shared/replacements.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
@@ -18,7 +18,7 @@ export const clusterChanged: Rule = {
   *find(cluster) {
     // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
     for (const replacement of replacements(cluster))
-      if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(cluster, replacement);
+      if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(replacement);
     const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
     yield* operationFindings(cluster, adminOperations(cluster).filter(isShown));
   },

@@ -1,6 +1,5 @@
 import { unique } from '../../../base/collections.ts';
 import { message, plain, typed } from '../../../contract/message.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { briefClients } from '../../findings/wording/resources.ts';
@@ -20,14 +19,14 @@ export const loginRefused: Rule = {
   causedBy: ['change-broke-requests'],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'login', ({ code, details }) => [code, details.login]))
-      yield describe(cluster, summarize(cluster, errors));
+      yield describe(cluster, summarize(errors));
   },
 };
 
 function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   const { errors, failure, clients, codes, count } = summary;
   const servers = unique(errors, (each) => each.failure.origin.server);
-  const brokers = servers.map((server) => brokerAt(cluster, server));
+  const brokers = unique(errors, (each) => each.failure.broker);
   const logins = errors.flatMap((each) => each.failure.details.login ?? []);
   const users = unique(logins, ({ user }) => user).flatMap((user) => (user === null ? [] : [typed('user', user)]));
   const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [plain(mechanism)] : []));

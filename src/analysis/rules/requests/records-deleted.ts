@@ -1,13 +1,13 @@
 import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
+import type { Operation } from '../../entities/operations.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from '../../inference/requests/operations.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Operation } from '../../model/operations.ts';
 
 /** A test creates, uses and deletes its topic within this time. */
 const TEMPORARY_TOPIC_MILLIS = 60_000;
@@ -50,5 +50,5 @@ function mayBeTemporaryTopic(cluster: Cluster, operation: Operation): boolean {
   const { origin } = operation;
   if (operation.kind !== 'topic-deleted' || adjacentOperations(cluster).get(operation)?.previous !== undefined) return false;
   const isEarly = elapsed(cluster.capture.start, origin.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(cluster, origin)?.attempts === 0;
-  return isEarly && earlierUsers(cluster, operation).every((client) => client === origin.client);
+  return isEarly && earlierUsers(operation).every((client) => client === origin.client);
 }

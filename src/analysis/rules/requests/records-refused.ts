@@ -1,11 +1,11 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import { type Topic, topicAt } from '../../entities/topics.ts';
+import { unacknowledgedWrites } from '../../entities/producers.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { atServers, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { briefClients } from '../../findings/wording/resources.ts';
@@ -43,7 +43,7 @@ export const recordsRefused: Rule = {
   causedBy: ['transaction-timed-out', 'clients-fenced', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'records', ({ code, isResent }) => [code, isResent]))
-      yield describeErrors(cluster, summarize(cluster, errors));
+      yield describeErrors(cluster, summarize(errors));
     for (const closes of grouped(closesAfterProduce(cluster), ({ topics }) => topics)) yield describeCloses(cluster, closes);
   },
 };
@@ -82,15 +82,13 @@ interface Close {
 }
 
 function closesAfterProduce(cluster: Cluster): Close[] {
-  return [...cluster.connections.closeTriggers.values()].flatMap((trigger) => {
-    if (trigger.kind !== 'acks-0') return [];
-    const { origin } = trigger;
+  return unacknowledgedWrites(cluster).filter(({ origin }) => {
     const connection = connectionOf(cluster, origin);
-    const isRefusal =
+    return (
       connection?.endedBy === 'server' &&
       elapsed(origin.first, connection.ended) < CLOSE_MILLIS &&
-      !outageConnections(cluster).has(connection);
-    return isRefusal ? { origin, topics: trigger.topics.map((topic) => topicAt(cluster, topic, origin.server)) } : [];
+      !outageConnections(cluster).has(connection)
+    );
   });
 }
 
@@ -99,7 +97,7 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<Close>): Finding {
   const origins = closes.map((each) => each.origin);
   const clients = unique(origins, ({ client }) => client);
   const servers = unique(origins, ({ server }) => server);
-  const brokers = unique(servers, (server) => brokerAt(cluster, server));
+  const { brokers } = atServers(cluster, servers);
   const connections = say.counted(closes.length, 'connection');
   const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
   return {

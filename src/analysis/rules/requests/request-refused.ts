@@ -1,6 +1,6 @@
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
-import { topicOfFailure } from '../../entities/topics.ts';
+import type { Failure } from '../../entities/failures.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
@@ -8,7 +8,6 @@ import { briefClients } from '../../findings/wording/resources.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Failure } from '../../model/errors.ts';
 import {
   configKeysOf,
   type ErrorSummary,
@@ -45,7 +44,7 @@ export const requestRefused: Rule = {
   ],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'request', (failure) => identityOf(cluster, failure)))
-      yield describe(cluster, summarize(cluster, errors));
+      yield describe(cluster, summarize(errors));
   },
 };
 
@@ -73,6 +72,6 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
     about: { ...finding.about, configKeys: hint?.configKeys ?? [] },
     showValuesOf: configKeysOf(failure, hint),
     ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
-    ...(resource && aboutResource({ ...resource, name: topicOfFailure(cluster, failure)?.name ?? resource.name })),
+    ...(resource && aboutResource(failure.topic ?? resource)),
   };
 }

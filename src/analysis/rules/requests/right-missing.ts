@@ -44,7 +44,7 @@ function bySameAcls(cluster: Cluster, errors: readonly ReportableError[]): NonEm
 }
 
 function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding {
-  const summary = summarize(cluster, errors);
+  const summary = summarize(errors);
   const { failure, clients, apis, codes } = summary;
   const needed = errors.flatMap((each) => missingAcl(cluster, each.failure) ?? []);
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);

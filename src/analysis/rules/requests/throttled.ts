@@ -22,7 +22,7 @@ export const throttled: Rule = {
   *find(cluster) {
     // All hosts with the same client id and principal share a quota (`ClientQuotaManager`).
     for (const errors of errorGroups(cluster, 'throttle', ({ origin }) => [origin.client.id, origin.principal])) {
-      const summary = summarize(cluster, errors);
+      const summary = summarize(errors);
       const { clients, apis, longestThrottleMillis } = summary;
       const finding = errorFinding(summary);
       const { failure } = summary;

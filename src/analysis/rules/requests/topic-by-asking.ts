@@ -2,8 +2,8 @@ import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import { type Topic, topicOfFailure } from '../../entities/topics.ts';
+import { failuresOf } from '../../entities/failures.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { creations } from '../../inference/requests/operations.ts';
@@ -29,14 +29,14 @@ export const topicByAsking: Rule = {
     routineWhen: 'The cluster relies on auto.create.topics.enable.',
     action: "Check the topic's name for a typo. The topic has the brokers' default number of partitions and default configs.",
   },
-  find: (cluster) => grouped(detect(cluster), ({ origin }) => [origin.client.serial, clusterIdOf(cluster, origin.server)]).map(describe),
+  find: (cluster) => grouped(detect(cluster), ({ origin, topic }) => [origin.client.serial, topic.clusterId]).map(describe),
 };
 
 /** One entry for each auto-created topic, with the first client that asked for it. */
 function detect(cluster: Cluster): AutoCreation[] {
-  const requests = cluster.errors.all().flatMap((failure) => {
+  const requests = failuresOf(cluster).flatMap((failure) => {
     const { origin, code, details, first, recovered } = failure;
-    const topic = code === UNKNOWN_TOPIC && details.mayCreate ? topicOfFailure(cluster, failure) : null;
+    const topic = code === UNKNOWN_TOPIC && details.mayCreate ? failure.topic : null;
     if (topic === null || creations(cluster).has(topic)) return [];
     const millis = elapsed(first, recovered ?? topic.stateOf(0)?.since ?? null);
     return millis >= 0 && millis < CREATION_MILLIS ? { topic, origin } : [];
@@ -60,7 +60,7 @@ function describe(created: NonEmpty<AutoCreation>): Finding {
     count: created.length,
     ...spanOf(created.map((each) => each.origin.last)),
     ...sentBy(origin),
-    ...aboutResource({ typeName: 'TOPIC', name: topic.name }),
+    ...aboutResource(topic),
     evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
   };
 }

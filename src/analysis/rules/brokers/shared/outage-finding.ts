@@ -1,8 +1,7 @@
 import { unique } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
-import { topicAt } from '../../../entities/topics.ts';
-import { committedOffsetsOf } from '../../../entities/traffic.ts';
+import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { latestRequest } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -26,7 +25,10 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
   const delay = wait && describeWaits(cluster, [wait, ...others]).fields.harm;
   const cutOff = outage.stops.flatMap((stop) => stop.cutOff);
   const waitingClients = unique(waits, ({ origin }) => origin.client);
-  const topics = outage.kind === 'shutdown' ? [] : consumedTopics(cluster).filter((topic) => mayHost(cluster, outage, topic));
+  const topics =
+    outage.kind === 'shutdown'
+      ? []
+      : consumedTopics(cluster).filter((topic) => topic.clusterId === broker.clusterId && mayHost(outage, topic));
   return {
     broker: say.broker(broker),
     /** The broker with its address. */
@@ -41,7 +43,7 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
       proof: outage.kind === 'shutdown' ? null : (latestRequest(cutOff) ?? (wait ?? waits[0])?.origin.first ?? null),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delay ? waitingClients : [] },
-      subjects: [outage, ...outage.servers, ...topics.map((topic) => topicAt(cluster, topic, outage.seenAt)), ...waitingClients],
+      subjects: [outage, ...outage.servers, ...topics, ...waitingClients],
     },
   };
 }

@@ -1,6 +1,5 @@
 import { maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
-import { brokerAt } from '../../../entities/brokers.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -19,7 +18,7 @@ const CLIENTS_WITH_HOSTS = 2;
 export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   const origins = group.map(({ origin }) => origin);
   const servers = unique(origins, ({ server }) => server);
-  const brokers = unique(servers, (server) => brokerAt(cluster, server));
+  const brokers = unique(group, ({ broker }) => broker);
   const clients = unique(origins, ({ client }) => client);
   const millis = maxOf(group, (wait) => wait.millis);
   const apis = say.listed(unique(origins, ({ apiKey }) => apiKey).map(say.api));

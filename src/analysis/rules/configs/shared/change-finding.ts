@@ -1,17 +1,13 @@
 import { unique } from '../../../../base/collections.ts';
-import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
-import { brokerWithId } from '../../../entities/brokers.ts';
-import { groupAt } from '../../../entities/groups.ts';
-import { topicAt } from '../../../entities/topics.ts';
+import { codeName, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
+import { entitiesOfConfigs, type PlacedResource } from '../../../entities/resources.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
-import { type About, aboutResource, type Finding, sentBy } from '../../../findings/rule.ts';
+import { aboutResource, type Finding, sentBy } from '../../../findings/rule.ts';
 import type { Client } from '../../../model/clients.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { ConfigChange, ConfigWrite } from '../../../model/configs/facts.ts';
 import type { NamedResource } from '../../../model/errors.ts';
 
-/** A resource, with a server that identifies its cluster. */
-type PlacedResource = Pick<ConfigChange, 'resource' | 'server'>;
 type Event = Pick<ConfigChange, 'resource' | 'server' | 'by' | 'at'>;
 
 /** Resources, keys and clients that a finding's text names in addition to those of its changes. */
@@ -37,7 +33,8 @@ function findingOf(cluster: Cluster, events: readonly Event[], keys: readonly st
   const first = events[0] as Event;
   const { by, at, server } = first;
   const isOneResource = events.every(({ resource }) => resource.name === first.resource.name);
-  const entities = entitiesOf(cluster, [...events, ...(mentioned.resources ?? [])]);
+  const resources = [...events, ...(mentioned.resources ?? [])];
+  const entities = entitiesOfConfigs(cluster, resources);
   const evidence: Evidence = {
     view: 'timeline',
     resource: isOneResource ? namedResource(first) : undefined,
@@ -46,6 +43,7 @@ function findingOf(cluster: Cluster, events: readonly Event[], keys: readonly st
   return {
     about: {
       ...entities,
+      resources: resources.filter(({ resource }) => resource.type !== TOPIC).map(namedResource),
       clients: [...new Set([...events.flatMap((event) => event.by?.client ?? []), ...(mentioned.clients ?? [])])],
       configKeys: [...keys, ...(mentioned.keys ?? [])],
     },
@@ -61,17 +59,6 @@ function findingOf(cluster: Cluster, events: readonly Event[], keys: readonly st
 
 function namedResource({ resource }: PlacedResource): NamedResource {
   return { typeName: codeName(resourceTypes, resource.type), name: resource.name };
-}
-
-function entitiesOf(cluster: Cluster, all: readonly PlacedResource[]) {
-  const ofType = (type: number) => all.filter(({ resource }) => resource.type === type);
-  const nodes = ofType(BROKER).filter(({ resource }) => /^\d+$/.test(resource.name));
-  return {
-    topics: unique(ofType(TOPIC), ({ resource, server }) => topicAt(cluster, resource.name, server)),
-    groups: unique(ofType(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
-    brokers: unique(nodes, ({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
-    resources: all.filter(({ resource }) => resource.type !== TOPIC).map(namedResource),
-  } satisfies About;
 }
 
 /** The clients that undid the changes; empty unless all the changes were undone. */

@@ -1,7 +1,8 @@
 import { indexed } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
-import { topicAt } from '../../../entities/topics.ts';
+import { partitionChanges } from '../../../entities/replicas.ts';
+import { topicOfConfig } from '../../../entities/resources.ts';
 import * as say from '../../../findings/say.ts';
 import { quotedValue } from '../../../findings/wording/config-changes.ts';
 import { isAfter } from '../../../instants.ts';
@@ -26,8 +27,8 @@ export function spellingSentence({ key, edit, to }: ConfigChange): Message {
 /** The changes of each topic's partitions that added or removed replicas. */
 const resizes = derived((cluster) =>
   indexed(
-    [...cluster.topics.changes.values()].filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
-    ({ topic, to }) => topicAt(cluster, topic, to.server),
+    partitionChanges(cluster).filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
+    ({ topic }) => topic,
   ),
 );
 
@@ -36,9 +37,9 @@ const resizes = derived((cluster) =>
  * Metadata shows the result.
  */
 export function replicasAfter(change: ConfigChange, cluster: Cluster): { readonly before: number | null; readonly after: number } | null {
-  const { resource, key, to, at, server } = change;
+  const { resource, key, to, at } = change;
   if (resource.type !== TOPIC || key !== 'replication.factor' || !to.isSet) return null;
-  const [topic, after] = [topicAt(cluster, resource.name, server), Number(to.value)];
+  const [topic, after] = [topicOfConfig(cluster, change), Number(to.value)];
   const isWanted = ({ since, replicas }: PartitionState) => isAfter(since, at) && replicas.length === after;
   const resize = resizes(cluster)
     .get(topic)

@@ -2,7 +2,7 @@ import { type Message, message } from '../../../../contract/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { Membership } from '../../../entities/memberships.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
-import type { Finding } from '../../../findings/rule.ts';
+import { aboutResource, type Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed } from '../../../instants.ts';
 
@@ -14,7 +14,7 @@ export function groupFields(
   { group, latest }: Membership,
   since?: Evidence['since'],
 ): Pick<Finding, 'server' | 'resourceTypeName' | 'resourceName'> & { readonly evidence: Evidence } {
-  return { server: latest.server, resourceTypeName: 'GROUP', resourceName: group.id, evidence: { view: 'trace', resource: group, since } };
+  return { server: latest.server, ...aboutResource(group), evidence: { view: 'trace', resource: group, since } };
 }
 
 /** `group "billing" rebalanced 3 times in 2 min` */

@@ -1,16 +1,15 @@
-import { indexed, maxOf, sumOf, unique } from '../../../../base/collections.ts';
+import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import type { Side } from '../../../../pipeline/tcp/connection-facts.ts';
-import { brokerAt } from '../../../entities/brokers.ts';
 import type { Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
-import type { Finding } from '../../../findings/rule.ts';
+import { atServers, type Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import type { PathFault } from '../../../inference/network/path-faults.ts';
-import { hasDataWithin, type Path, paths } from '../../../inference/network/paths.ts';
+import { clientsOf, hasDataWithin, type Path, pathsTo } from '../../../inference/network/paths.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Cluster } from '../../../model/cluster.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import type { Server } from '../../../model/server.ts';
 
@@ -41,10 +40,6 @@ export function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault):
   return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
 }
 
-export function clientsOf({ network }: Cluster, stalls: readonly Stall[]): Client[] {
-  return [...new Set(stalls.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
-}
-
 /** `clients "a" and "b" on 10.0.0.9`, or `host 10.0.0.9`. The path of a client behind a proxy begins at the proxy. */
 function clientNames(clients: readonly Client[], hosts: readonly string[]): EndNames {
   const addresses = say.listed(hosts.map(say.host));
@@ -61,7 +56,7 @@ function clientNames(clients: readonly Client[], hosts: readonly string[]): EndN
 function serverNames(cluster: Cluster, servers: readonly Server[]): EndNames {
   const [first, ...others] = servers as [Server, ...Server[]];
   if (others.length === 0) return { short: say.listener(cluster, first, 'short'), full: say.listener(cluster, first) };
-  const brokers = unique(servers, (server) => brokerAt(cluster, server));
+  const { brokers } = atServers(cluster, servers);
   if (brokers.every(({ nodeId }) => nodeId !== null))
     return { short: brokers.length > 2 ? say.counted(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
   return { short: say.counted(servers.length, 'server'), full: message`servers ${say.listed(servers.map(say.server))}` };
@@ -90,7 +85,7 @@ export function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
     ...(clients[0] && { clientId: clients[0].id }),
-    about: { clients, hosts, servers, brokers: unique(servers, (each) => brokerAt(cluster, each)) },
+    about: { clients, hosts, ...atServers(cluster, servers) },
     evidence: evidenceOf(fault, servers),
     subjects: [fault, ...(isLasting ? [...clients, ...fault.paths] : [])],
   } satisfies Partial<Finding>;
@@ -116,13 +111,11 @@ export function slowestProduce({ network }: Cluster, fault: PathFault, minMillis
   return slowest && slowest.millis >= minMillis ? message`Produce took up to ${say.duration(slowest.millis)}` : null;
 }
 
-const pathsByServer = derived((cluster) => indexed(paths(cluster).values(), ({ server }) => server));
-
 /** The paths to other client hosts on which the fault's servers sent data within `millis` after the fault began. */
 export function servedMeanwhile(cluster: Cluster, fault: PathFault, millis: number): Path[] {
   const hosts = new Set(fault.paths.map(({ host }) => host));
   return unique(fault.paths, ({ server }) => server)
-    .flatMap((server) => pathsByServer(cluster).get(server) ?? [])
+    .flatMap((server) => pathsTo(cluster, server))
     .filter((path) => !hosts.has(path.host) && hasDataWithin(path.toClient, fault.first, millis));
 }
 

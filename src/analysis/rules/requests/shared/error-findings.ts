@@ -3,16 +3,17 @@ import { type Message, message, plain } from '../../../../contract/message.ts';
 import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import type { Failure } from '../../../entities/failures.ts';
+import type { AnyResource } from '../../../entities/resources.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type About, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import type { Hint } from '../../../findings/wording/hints.ts';
-import { type Resources, resourcesAt } from '../../../findings/wording/resources.ts';
+import { type Resources, resourcesOf } from '../../../findings/wording/resources.ts';
 import { configWriteApis, dataPathApis, type ReportableError } from '../../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
-import type { Cluster } from '../../../model/cluster.ts';
-import { type Failure, type NamedResource, THROTTLED } from '../../../model/errors.ts';
+import { THROTTLED } from '../../../model/errors.ts';
 
 /** Errors that the rules about groups and about fencing may explain. */
 export const membershipErrors = errorCodesOf(
@@ -53,7 +54,7 @@ export interface ErrorSummary extends ReturnType<typeof spanOf> {
   readonly hasRecovered: boolean;
 }
 
-export function summarize(cluster: Cluster, errors: NonEmpty<ReportableError>): ErrorSummary {
+export function summarize(errors: NonEmpty<ReportableError>): ErrorSummary {
   const [{ failure }] = errors;
   const failures = errors.map((each) => each.failure);
   const refusals = failures.filter(({ code }) => code !== THROTTLED);
@@ -68,7 +69,7 @@ export function summarize(cluster: Cluster, errors: NonEmpty<ReportableError>): 
     clients: unique(failures, ({ origin }) => origin.client),
     apis: unique(failures, ({ origin }) => origin.apiKey),
     codes: unique(refusals, ({ code }) => code),
-    resources: resourcesAt(cluster, failures.flatMap(resourceOf), failure.origin.server),
+    resources: resourcesOf(failures.flatMap((each) => resourceOfFailure(each) ?? [])),
     count: sumOf(failures, ({ count }) => count),
     records: sumOf(refusals, ({ code, records }) => (errorFacts(PRODUCE, code).kind === 'failure' ? records : 0)),
     millis: elapsed(span.first, span.last),
@@ -79,9 +80,8 @@ export function summarize(cluster: Cluster, errors: NonEmpty<ReportableError>): 
 }
 
 /** The resource that the response names, else the group of the request. */
-function resourceOf({ resource, details: { group } }: Failure): NamedResource[] {
-  if (resource !== null) return [resource];
-  return group === null ? [] : [{ typeName: 'GROUP', name: group }];
+function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | null {
+  return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
 }
 
 /** The fields of a finding about errors, except for its title and text. */

@@ -4,19 +4,17 @@ import { apiKeysOf, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { isOneCluster } from '../../../entities/brokers.ts';
-import { groupAt } from '../../../entities/groups.ts';
+import type { Failure } from '../../../entities/failures.ts';
+import type { Group } from '../../../entities/groups.ts';
 import { membersOf } from '../../../entities/memberships.ts';
-import { type Topic, topicAt, topicOfFailure } from '../../../entities/topics.ts';
-import { flowsOf } from '../../../entities/traffic.ts';
+import { type Flow, flowsOf, type Topic } from '../../../entities/topics.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedApi } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { dataPathApis } from '../../../inference/requests/triage.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
-import type { Failure } from '../../../model/errors.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
-import type { Flow } from '../../../model/traffic.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 
 // Decides which successful clients (peers) can be compared with the clients that got errors:
@@ -38,18 +36,16 @@ const resourceIndependentErrors = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_A
 /** Compares the clients of a finding about errors with a peer. Empty if the errors ended, or have a known cause. */
 export function peerSentences(cluster: Cluster, summary: ErrorSummary): Sentences {
   const { errors, failure, codes, hasRecovered, isResent } = summary;
-  const { origin, code, resource, details } = failure;
+  const { origin, code, resource, details, topic, group } = failure;
   if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
   if (errors[0].family === 'login') return comparedLogins(cluster, summary);
   const isClusterState = (each: number) => errorFacts(origin.apiKey, each).kind !== 'failure' && !clientSpecificRetriable.has(each);
   if (codes.some((each) => isClusterState(each) || membershipErrors.has(each))) return [];
-  const topic = topicOfFailure(cluster, failure);
   const isSameTask = ({ failure: other }: (typeof errors)[number]) =>
     other.origin.apiKey === origin.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
   const failed = errors.filter(isSameTask).map((each) => failedAttempt(cluster, each.failure)) as NonEmpty<Attempt>;
   if (topic !== null && (origin.apiKey === PRODUCE || readApis.has(origin.apiKey) || topicLookups.has(origin.apiKey)))
     return comparedInTopic(cluster, failed, topic, origin.apiKey, summary);
-  const group = resource?.typeName === 'GROUP' ? resource.name : details.group;
   if (group !== null && topic === null) return comparedInGroup(cluster, failed, group, summary);
   // An admin request fails because of its content, such as a quota entity or an ACL, and a peer's request had other content.
   const isUnspecific = dataPathApis.has(origin.apiKey) && resource === null && details.transactionalId === null;
@@ -90,7 +86,7 @@ const errorFreeFlows = derived((cluster) => {
   const byTopic = (role: Flow['role']) =>
     indexed(
       errorFree.filter((flow) => flow.role === role),
-      ({ topic, origin }) => topicAt(cluster, topic, origin.server),
+      ({ topic }) => topic,
     );
   return { producer: byTopic('producer'), consumer: byTopic('consumer') };
 });
@@ -108,10 +104,9 @@ function comparedInTopic(cluster: Cluster, failed: NonEmpty<Attempt>, topic: Top
   return comparedWithPeer(failed, (isWrite ? producer : consumer).get(topic), toPeer, () => success);
 }
 
-function comparedInGroup(cluster: Cluster, failed: NonEmpty<Attempt>, groupId: string, { failure, clients }: ErrorSummary): Sentences {
-  const { server, apiKey } = failure.origin;
+function comparedInGroup(cluster: Cluster, failed: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
+  const { apiKey } = failure.origin;
   const failing = new Set(clients);
-  const group = groupAt(cluster, groupId, server);
   const toPeer = ({ origin, latest, generation }: Member) => {
     const api = servedApi(cluster, latest, apiKey);
     if (api === null || generation === 0 || failing.has(latest.client)) return null;

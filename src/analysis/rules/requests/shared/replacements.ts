@@ -1,7 +1,8 @@
 import { indexed } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
-import { type Topic, topicAt } from '../../../entities/topics.ts';
+import type { Operation } from '../../../entities/operations.ts';
+import type { Topic } from '../../../entities/topics.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { valuesMessage } from '../../../findings/wording/config-changes.ts';
@@ -9,9 +10,8 @@ import { operationFinding } from '../../../findings/wording/operations.ts';
 import { adjacentOperations, isTemporaryTopic } from '../../../inference/requests/operations.ts';
 import { compareTimes, elapsed } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import { derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
-import type { Operation } from '../../../model/operations.ts';
 
 /** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;
@@ -35,21 +35,23 @@ export const replacements = derived((cluster): Replacement[] => {
   return [...adjacentOperations(cluster)].flatMap(([deletion, { next: creation }]) => {
     if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
     return {
-      topic: topicAt(cluster, deletion.topic, deletion.origin.server),
+      topic: deletion.topic,
       deletion,
       creation,
-      changes: (byTopic.get(deletion.topic) ?? []).filter(({ by }) => by !== null && compareTimes(by.first, creation.origin.first) === 0),
+      changes: (byTopic.get(deletion.topic.name) ?? []).filter(
+        ({ by }) => by !== null && compareTimes(by.first, creation.origin.first) === 0,
+      ),
       wasTemporary: isTemporaryTopic(cluster, deletion),
     };
   });
 });
 
-export function replacementFinding(cluster: Cluster, { topic, deletion, creation, changes }: Replacement): Finding {
+export function replacementFinding({ topic, deletion, creation, changes }: Replacement): Finding {
   const [deleter, creator] = [deletion.origin, creation.origin];
   const delay = say.duration(elapsed(deleter.first, creator.first));
   const undescribed = changes.slice(MAX_DESCRIBED).map(({ key }) => say.configKey(key));
   return {
-    ...operationFinding(cluster, [deletion]),
+    ...operationFinding([deletion]),
     title: message`${say.topic(topic)} was deleted and created again`,
     text: [
       message`${say.actor(deleter)} deleted ${say.topic(topic)}, and ${creatorMessage(deleter, creator)}created it again ${delay} later`,

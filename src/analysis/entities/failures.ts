@@ -1,0 +1,60 @@
+import { indexed } from '../../base/collections.ts';
+import { elapsed } from '../instants.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { Failure as StoredFailure } from '../model/errors.ts';
+import { PROPAGATION_MILLIS } from '../timings.ts';
+import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
+import { type Group, groupAt } from './groups.ts';
+import { type Topic, topicAt } from './topics.ts';
+
+/** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
+export interface Failure extends Readonly<Omit<StoredFailure, 'failed' | 'recovers'>> {
+  /** The broker that first returned the error. */
+  readonly broker: Broker;
+  /** Null if the error was for something else than a topic. */
+  readonly topic: Topic | null;
+  /** The group that the response names, else the group of the request. */
+  readonly group: Group | null;
+  /** The error was for a topic id whose name isn't in the capture. */
+  readonly isForUnnamedTopic: boolean;
+}
+
+/** The errors and throttles of all APIs. */
+export const failuresOf = derived((cluster): readonly Failure[] =>
+  cluster.errors.all().map((failure) => resolvedFailure(cluster, failure)),
+);
+
+export function resolvedFailure(cluster: Cluster, failure: StoredFailure): Failure {
+  const { origin, resource, details, first, last } = failure;
+  const topic = resource?.typeName === 'TOPIC' ? topicAt(cluster, resource.name, origin.server) : null;
+  const groupId = resource?.typeName === 'GROUP' ? resource.name : details.group;
+  return {
+    ...failure,
+    first,
+    last,
+    broker: brokerAt(cluster, origin.server),
+    topic,
+    group: groupId === null ? null : groupAt(cluster, groupId, origin.server),
+    isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
+  };
+}
+
+const clientAndError = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
+
+const failuresWithNames = derived((cluster) =>
+  indexed(
+    failuresOf(cluster).filter(({ topic, isForUnnamedTopic }) => topic !== null && !isForUnnamedTopic),
+    clientAndError,
+  ),
+);
+
+/**
+ * Guesses which topic an error for a bare topic id was for, by the same errors that the client got for a name at the same moment.
+ * A consumer of a deleted topic fetches it by id, for example, and commits its offsets by name.
+ */
+export function sameErrorsByName(cluster: Cluster, failure: Failure): Failure[] {
+  return (failuresWithNames(cluster).get(clientAndError(failure)) ?? []).filter(
+    ({ first, origin }) =>
+      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(cluster, origin.server, failure.origin.server),
+  );
+}

@@ -1,0 +1,109 @@
+import { indexed } from '../../base/collections.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { GroupOffset } from '../model/offsets.ts';
+import { byTime, type Point } from '../model/series.ts';
+import { nextRecord } from '../model/skipped-offsets.ts';
+import { type Group, groupAt } from './groups.ts';
+import { type InPartition, logsOf, type PartitionLog, topicAt } from './topics.ts';
+import { isInDoubt, joinCommittedOffsets, merged } from './traffic.ts';
+
+/** A group's committed offset in one partition, at all its coordinators. */
+export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group'>> {
+  readonly group: Group;
+  /** The traffic of the partition up to the same time; undefined if it had none. */
+  readonly log: PartitionLog | undefined;
+  /** For an offset as of an earlier time: the same offset at the end of the capture. */
+  readonly atEnd?: CommittedOffset | undefined;
+}
+
+type Counts = Pick<Cluster, 'offsets' | 'traffic'>;
+
+/** The committed offsets, one for each group and partition. `counts` may be the stores as they were at an earlier time. */
+export function committedOffsetsOf(cluster: Cluster, counts: Counts = cluster): readonly CommittedOffset[] {
+  if (counts.offsets === cluster.offsets) return allOffsets(cluster);
+  const atEnd = new Map(allOffsets(cluster).map((offset) => [keyOf(offset), offset]));
+  return resolvedOffsets(cluster, counts).map((offset) => ({ ...offset, atEnd: atEnd.get(keyOf(offset)) }));
+}
+
+const allOffsets = derived((cluster) => resolvedOffsets(cluster, cluster));
+export const offsetsByGroup = derived((cluster) => indexed(allOffsets(cluster), ({ group }) => group));
+/** By the client that committed last. */
+export const offsetsByCommitter = derived((cluster) => indexed(allOffsets(cluster), ({ committer }) => committer?.client));
+
+function resolvedOffsets(cluster: Cluster, { offsets, traffic }: Counts): CommittedOffset[] {
+  const logs = logsOf(cluster, traffic);
+  const resolved = Array.from(offsets.all(), (offset): CommittedOffset => {
+    const topic = topicAt(cluster, offset.topic, offset.server);
+    const partition = topic.partition(offset.partition);
+    return { ...offset, group: groupAt(cluster, offset.group, offset.server), topic, partition, log: logs.get(partition) };
+  });
+  return [...merged(resolved, keyOf, joinCommittedOffsets).values()];
+}
+
+function keyOf({ group, topic, partition }: CommittedOffset): string {
+  return `${group.serial} ${topic.serial} ${partition.index}`;
+}
+
+/** The offset of the oldest record that the group has not committed. */
+export function firstUncommittedOffset(lag: CommittedOffset): number {
+  return nextRecord(lag.log?.skipped, lag.committed.value ?? 0);
+}
+
+/** The time from which both the committed offset and the high watermark are known; null if one of them never is. */
+export function knownSince(lag: CommittedOffset): number | null {
+  const [commit, watermark] = [lag.committed.first, lag.log?.highWatermark.first];
+  return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
+}
+
+/** The lag at a time. Before {@link knownSince} it returns the first known lag, so that a sum doesn't grow as partitions become known. */
+export function lagAt(lag: CommittedOffset, time: number): number {
+  return knownLagAt(lag, Math.max(time, knownSince(lag) ?? time));
+}
+
+function knownLagAt({ committed, log }: CommittedOffset, time: number): number {
+  return Math.max(0, (log?.highWatermark.at(time) ?? 0) - (committed.at(time) ?? Number.POSITIVE_INFINITY));
+}
+
+/** The total lag of the given partitions at each of the given times; null for times before any lag is known. */
+export function lagSums(lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
+  const sums = new Float64Array(times.length);
+  let earliest = Number.POSITIVE_INFINITY;
+  for (const lag of lags) {
+    const since = knownSince(lag);
+    if (since === null) continue;
+    const { log } = lag;
+    earliest = Math.min(earliest, since);
+    const lastChange = Math.max(lag.committed.last?.time ?? since, log?.highWatermark.last?.time ?? since);
+    const [first, last] = [knownLagAt(lag, since), knownLagAt(lag, lastChange)];
+    for (let at = 0; at < times.length; at++) {
+      const time = times[at] as number;
+      (sums[at] as number) += time <= since ? first : time >= lastChange ? last : knownLagAt(lag, time);
+    }
+  }
+  return times.map((time, at) => (time < earliest ? null : (sums[at] as number)));
+}
+
+/** The total lag of the given partitions, with a point at each change. */
+export function lagOverTime(lags: readonly CommittedOffset[]): Point[] {
+  const changes: Point[] = [];
+  let sum = 0;
+  for (const lag of lags) {
+    const since = knownSince(lag);
+    if (since === null) continue;
+    const { log } = lag;
+    let before = knownLagAt(lag, since);
+    sum += before;
+    for (const { time } of [...lag.committed.points(), ...(log?.highWatermark.points() ?? [])].sort(byTime)) {
+      const now = knownLagAt(lag, Math.max(time, since));
+      if (time === since || now !== before) changes.push({ time, value: now - before });
+      before = now;
+    }
+  }
+  const points: Point[] = [];
+  for (const { time, value } of changes.sort(byTime)) {
+    sum += value;
+    if (points.at(-1)?.time === time) points.pop();
+    points.push({ time, value: sum });
+  }
+  return points;
+}

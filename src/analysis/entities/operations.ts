@@ -1,0 +1,32 @@
+import type { Acl } from '../../protocol/schema/acls.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Operation as StoredOperation } from '../model/operations.ts';
+import { type Group, groupAt } from './groups.ts';
+import { type AnyResource, resourceAt } from './resources.ts';
+import { type Topic, topicAt } from './topics.ts';
+
+interface Entities {
+  topic: Topic;
+  group: Group;
+  topics: readonly Topic[];
+}
+
+type WithEntities<Fact> = { readonly [Key in keyof Fact]: Key extends keyof Entities ? Entities[Key] : Fact[Key] };
+
+/** An admin action that a broker accepted, other than a change of configs. */
+export type Operation =
+  | WithEntities<Exclude<StoredOperation, { acl: Acl }>>
+  | (Extract<StoredOperation, { acl: Acl }> & { readonly target: AnyResource });
+
+/** In order of time. */
+export function operationsOf(cluster: Cluster): Operation[] {
+  return cluster.operations.all().map((operation): Operation => {
+    const { server } = operation.origin;
+    if ('topic' in operation) return { ...operation, topic: topicAt(cluster, operation.topic, server) };
+    if ('acl' in operation) return { ...operation, target: resourceAt(cluster, operation.acl, server) };
+    if (!('group' in operation)) return operation;
+    const group = groupAt(cluster, operation.group, server);
+    if (operation.kind === 'group-deleted') return { ...operation, group };
+    return { ...operation, group, topics: operation.topics.map((topic) => topicAt(cluster, topic, server)) };
+  });
+}

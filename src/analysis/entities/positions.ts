@@ -1,0 +1,44 @@
+import { indexed } from '../../base/collections.ts';
+import type { Origin } from '../model/clients.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
+import type { GroupStart as StoredStart } from '../model/group-starts.ts';
+import { itemsOf } from '../model/small-index.ts';
+import type { PartitionEvent } from '../model/traffic-events.ts';
+import { brokerAt } from './brokers.ts';
+import { type Group, groupOfReader } from './groups.ts';
+import { type InPartition, inPartition, type Partition, type Topic } from './topics.ts';
+
+/** A consumer's request for a partition. */
+export interface Reading {
+  readonly origin: Origin;
+  readonly topic: Topic;
+  readonly partition: Partition;
+  /** Null if the capture shows no group for the client, or several. */
+  readonly group: Group | null;
+}
+
+/** Where a consumer is in a partition, on one connection. */
+export type FetchPosition = InPartition<Omit<StoredPosition, 'requested' | 'forgotten' | 'fetched'>> & Reading;
+
+/** A member learned that its group has no committed offset in a partition. */
+export type GroupStart = InPartition<StoredStart> & Reading;
+
+/** The fetch positions of all consumers, in the order of their connections. */
+export const positionsOf = derived((cluster): FetchPosition[] => {
+  const stored = cluster.fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf));
+  return stored.map((position) => readingOf(cluster, position));
+});
+
+export function groupStartsOf(cluster: Cluster): GroupStart[] {
+  return cluster.groupStarts.all().map((start) => readingOf(cluster, start));
+}
+
+/** The connections that fetch from each broker. */
+export function fetchersByBroker(cluster: Cluster) {
+  return indexed(cluster.fetchers.all(), ({ latest }) => brokerAt(cluster, latest.origin.server));
+}
+
+function readingOf<Event extends PartitionEvent>(cluster: Cluster, event: Event): InPartition<Event> & Reading {
+  return Object.assign(inPartition(cluster, event), { group: groupOfReader(cluster, event) });
+}

@@ -1,0 +1,34 @@
+import type { Origin } from '../model/clients.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { Transaction } from '../model/transaction.ts';
+import type { TransactionalWriter } from '../model/transactions.ts';
+import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
+
+/** A transactional producer in one partition. */
+export type Writer = InPartition<TransactionalWriter>;
+
+export const writersOf = derived((cluster): Writer[] =>
+  Array.from(cluster.transactions.writers.values(), (each) => inPartition(cluster, each)),
+);
+
+/** The topics to which a transaction wrote. */
+export function topicsWrittenBy(cluster: Cluster, { writes }: Transaction): Topic[] {
+  return Array.from(writes.keys(), ({ topic, server }) => topicAt(cluster, topic, server));
+}
+
+/** The records whose timestamps are far from the capture's clock, by client and topic. */
+export function skewedRecordsOf(cluster: Cluster) {
+  return Array.from(cluster.producers.skewed.values(), (each) => inPartition(cluster, each));
+}
+
+/** The batches that were sent twice, by client and topic. */
+export function duplicatesOf(cluster: Cluster) {
+  return Array.from(cluster.producers.duplicates.repeats.values(), (each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
+}
+
+/** The Produce requests with acks=0 that were the last request of their connection. */
+export function unacknowledgedWrites(cluster: Cluster): { readonly origin: Origin; readonly topics: readonly Topic[] }[] {
+  return [...cluster.connections.closeTriggers.values()]
+    .filter((trigger) => trigger.kind === 'acks-0')
+    .map(({ origin, topics }) => ({ origin, topics: topics.map((topic) => topicAt(cluster, topic, origin.server)) }));
+}

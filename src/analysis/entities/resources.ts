@@ -1,0 +1,49 @@
+import { indexed, unique } from '../../base/collections.ts';
+import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { ConfigChange, ConfigResource } from '../model/configs/facts.ts';
+import type { NamedResource } from '../model/errors.ts';
+import type { Server } from '../model/server.ts';
+import { brokerAt, brokerWithId } from './brokers.ts';
+import { Group, groupAt } from './groups.ts';
+import { Topic, topicAt } from './topics.ts';
+
+// Config changes and ACLs name a resource of any type. The changes of a config also link to each other, so unlike other facts they are not
+// copied with their entities.
+
+/** A topic or a group, or another resource by its name. */
+export type AnyResource = Topic | Group | NamedResource;
+
+/** A resource that has configs, with a server that identifies its cluster. */
+export type PlacedResource = Pick<ConfigChange, 'resource' | 'server'>;
+
+export function resourceAt(cluster: Cluster, resource: NamedResource, server: Server): AnyResource {
+  if (resource.typeName === 'TOPIC') return topicAt(cluster, resource.name, server);
+  return resource.typeName === 'GROUP' ? groupAt(cluster, resource.name, server) : resource;
+}
+
+export function namedResource(resource: AnyResource): NamedResource {
+  if (resource instanceof Topic) return { typeName: 'TOPIC', name: resource.name };
+  return resource instanceof Group ? { typeName: 'GROUP', name: resource.id } : resource;
+}
+
+/** The topic that has these configs. The resource must be a topic. */
+export function topicOfConfig(cluster: Cluster, { resource, server }: PlacedResource): Topic {
+  return topicAt(cluster, resource.name, server);
+}
+
+/** The topics, groups and brokers among resources. */
+export function entitiesOfConfigs(cluster: Cluster, all: readonly PlacedResource[]) {
+  const ofType = (type: number) => all.filter(({ resource }) => resource.type === type);
+  const nodes = ofType(BROKER).filter(({ resource }) => /^\d+$/.test(resource.name));
+  return {
+    topics: unique(ofType(TOPIC), (each) => topicOfConfig(cluster, each)),
+    groups: unique(ofType(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
+    brokers: unique(nodes, ({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
+  };
+}
+
+/** What each broker reported of a resource's configs. */
+export function descriptionsByBroker(cluster: Cluster, { descriptions }: ConfigResource) {
+  return indexed(descriptions, ({ server }) => brokerAt(cluster, server));
+}

@@ -1,0 +1,51 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { type Broker, brokerWithId } from '../../entities/brokers.ts';
+import { partitionHistories } from '../../entities/replicas.ts';
+import type { Partition } from '../../entities/topics.ts';
+import { inOrder } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { PartitionState } from '../../model/topics.ts';
+
+/** A partition got another leader, or lost its leader. */
+export interface LeaderMove {
+  readonly partition: Partition;
+  readonly from: PartitionState;
+  readonly to: PartitionState;
+  readonly oldLeader: Broker;
+  /** Null if the partition went offline. */
+  readonly newLeader: Broker | null;
+  readonly first: PacketPosition;
+  /** When the partition next had a leader. */
+  readonly back: PacketPosition | undefined;
+}
+
+/** In order of time. */
+export function leaderMoves(cluster: Cluster): LeaderMove[] {
+  return inOrder(
+    [...partitionHistories(cluster)].flatMap(({ partition, states }) =>
+      states.slice(1).flatMap((to, index) => {
+        const from = states[index] as PartitionState;
+        if (!isMove(from, to)) return [];
+        const oldLeader = brokerWithId(cluster, from.leader, from.server);
+        const newLeader = to.leader < 0 ? null : brokerWithId(cluster, to.leader, to.server);
+        return { partition, from, to, oldLeader, newLeader, first: to.since, back: nextLeader(states, index + 1) };
+      }),
+    ),
+  );
+}
+
+/**
+ * Whether the leader really changed. Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client
+ * under the same epoch.
+ */
+function isMove(from: PartitionState, to: PartitionState): boolean {
+  const isSameEpoch = to.leaderEpoch >= 0 && to.leaderEpoch === from.leaderEpoch;
+  return from.leader >= 0 && from.leader !== to.leader && (to.leader < 0 || !isSameEpoch);
+}
+
+/** When the partition first had a leader, searching from the state at index `from`. */
+function nextLeader(states: readonly PartitionState[], from: number): PacketPosition | undefined {
+  let index = from;
+  while ((states[index]?.leader ?? 0) < 0) index++;
+  return states[index]?.since;
+}

@@ -1,0 +1,77 @@
+import { indexed, maxOf } from '../../../base/collections.ts';
+import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
+import { flowsOf } from '../../entities/topics.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { secondsAt, secondsOf } from '../../model/series.ts';
+import { isCapturedAtCoordinator } from './commit-coverage.ts';
+import { ownerOf } from './consumers.ts';
+
+// Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
+// requests, since `traffic` doesn't analyse TCP and must agree with `summary`. The first matching row of the table decides;
+// test/analysis/traffic/lag-coverage.test.ts has a capture for each row.
+//
+//   condition                                                          commits are shown until
+//   -----------------------------------------------------------------  -------------------------------
+//   The member that has the partition was sent to another coordinator  its last request
+//   The capture was taken at the coordinator                           the end
+//   That member left, was removed or was fenced                        that moment
+//   That member has been silent for too long                           its last request
+//   That member is still there                                         the end
+//   A client outside the group committed the offset                    its last Fetch from the topic
+//   otherwise                                                          the offset was last seen
+
+/** Consumers commit at this interval by default (`auto.commit.interval.ms`), so an offset of this age still counts as current. */
+const FRESH_SECONDS = 5;
+/** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
+const HEARTBEATS_PER_SESSION = 3;
+
+/**
+ * The time after which the capture would not show a commit of this offset; null if it would show one up to `end`. Times are seconds since
+ * 1970.
+ */
+export function commitsSeenUntil(cluster: Cluster, lag: CommittedOffset, end: number): number | null {
+  const latest = lag.atEnd ?? lag;
+  const until = Math.max(secondsAt(latest.committed.seen), commitsVisibleUntil(cluster, latest, end));
+  return end - until > FRESH_SECONDS ? until : null;
+}
+
+/**
+ * The sum of `lags` at the end of each interval. It is null for an interval in which the capture would show the commits of none of the
+ * partitions, unless the sum is 0.
+ */
+export function knownLagSums(cluster: Cluster, lags: readonly CommittedOffset[], ends: readonly number[]): (number | null)[] {
+  const end = ends.at(-1) ?? 0;
+  const until = maxOf(lags, (lag) => commitsSeenUntil(cluster, lag, end) ?? end);
+  return lagSums(lags, ends).map((sum, at) => (sum === 0 || (ends[at - 1] ?? 0) < until ? sum : null));
+}
+
+function commitsVisibleUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
+  const member = ownerOf(cluster, lag) ?? possibleOwner(cluster, lag);
+  if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
+  if (isCapturedAtCoordinator(cluster, lag)) return end;
+  if (member !== null) return memberVisibleUntil(member, end);
+  if (lag.member !== null || lag.committer === null) return 0;
+  return maxOf(fetchesByReader(cluster).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ origin }) =>
+    secondsOf(origin.last),
+  );
+}
+
+/** The member that committed last, unless the capture shows that member's assignment (which, without an owner, lacks the partition). */
+function possibleOwner({ groups }: Cluster, { member }: CommittedOffset): Member | null {
+  return member !== null && groups.participants.of(member)?.assignment === undefined ? member : null;
+}
+
+function memberVisibleUntil(member: Member, end: number): number {
+  const goneAt = member.fencedAt ?? member.end?.origin.last;
+  if (goneAt !== undefined) return secondsOf(goneAt);
+  // A silent member keeps its partitions for its session timeout, but another process may replace a static member at once (KIP-345).
+  const silenceMillis = member.sessionTimeoutMillis / (member.instanceId === null ? 1 : HEARTBEATS_PER_SESSION);
+  const lastRequestAt = secondsOf(member.latest.last);
+  return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
+}
+
+const fetchesByReader = derived((cluster) => {
+  const fetches = flowsOf(cluster).filter(({ role }) => role === 'consumer');
+  return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic.serial}`);
+});
