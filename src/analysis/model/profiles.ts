@@ -2,7 +2,7 @@ import type { Software } from '../../contract/profile-row.ts';
 import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
 import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { type Limits, textLength } from './bounded.ts';
-import { ClientRuns } from './client-runs.ts';
+import { ClientRuns } from './life-cycle.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Server } from './server.ts';
 import { SmallMap } from './small-map.ts';

@@ -15,7 +15,7 @@ import * as say from '../../findings/say.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
 import { reportableErrors } from '../../inference/requests/triage.ts';
 import { elapsed } from '../../instants.ts';
-import { preparingApis } from '../../model/client-runs.ts';
+import { preparingApis } from '../../model/life-cycle.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import type { ClientFacts } from './client-facts.ts';
