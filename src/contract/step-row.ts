@@ -28,6 +28,8 @@ export interface StepRow extends PacketRef {
   readonly errorName: string | null;
   /** The latency of the step's slowest exchange. */
   readonly maxLatencyMs: number | null;
+  /** Present if the step is a TCP stall. Its duration is in `text`, and may differ from the time between its packets. */
+  readonly isStall?: true;
   /** A description for people. The wording may change in any version. */
   readonly text: string;
 }

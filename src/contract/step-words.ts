@@ -1,6 +1,7 @@
 import { indexed, unique } from '../base/collections.ts';
 import { durationText, plural } from '../base/text/quantities.ts';
 import { hostOf } from './address.ts';
+import { clientIdentity } from './client-identity.ts';
 import type { StepRow } from './step-row.ts';
 
 // How the terminal and the page present steps.
@@ -9,15 +10,13 @@ const LISTED_BROKERS = 5;
 /** Shorter durations are not shown. */
 const NOTABLE_MILLIS = 100;
 const MANY_CONNECTIONS = 10;
-/** Appears in the text of every step that states how long a connection stalled. */
-export const STALL_LABEL = 'stall:';
 
 export function clientHost(step: Pick<StepRow, 'client' | 'clientHost'>): string {
   return step.clientHost ?? hostOf(step.client);
 }
 
 export function clientKey(step: Pick<StepRow, 'clientId' | 'client' | 'clientHost'>): string {
-  return `${clientHost(step)} ${step.clientId ?? ''}`;
+  return clientIdentity(step.clientId, clientHost(step));
 }
 
 /** Display names by {@link clientKey}: the client id, with the host added if several clients share the id. */
@@ -55,9 +54,9 @@ export function brokersText(steps: readonly StepRow[]): string {
  * The duration from a step's first request to its last response. It is omitted for a step of a few connects, where readers would mistake it
  * for the time that connecting took.
  */
-export function spanText({ kind, count, apiName, text, firstTime, lastTime }: StepRow): string {
+export function spanText({ kind, count, isStall, firstTime, lastTime }: StepRow): string {
   // A stall already has its duration in its text, and the span of its packets would show a second, different one.
-  if (apiName === null && text.includes(STALL_LABEL)) return '';
+  if (isStall) return '';
   if (kind === 'connection' && count < MANY_CONNECTIONS) return '';
   const millis = Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '');
   return millis >= NOTABLE_MILLIS ? durationText(millis) : '';

@@ -1,7 +1,7 @@
 import { PacketNames } from '../analysis/instants.ts';
 import { profileRow } from '../analysis/queries/profiles/profiles.ts';
 import { SingleClientReader } from '../analysis/read/single-client.ts';
-import { listeners, stepReader, transactionsOnly } from '../analysis/read/steps.ts';
+import { contextReader, stepReader, transactionsOnly } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { stepRows } from '../analysis/trace/rows.ts';
 import { Tracer, type TracerOptions } from '../analysis/trace/tracer.ts';
@@ -52,7 +52,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
   const single = withProfile ? new SingleClientReader(scope) : null;
-  const pass = analysisPass(scope, [listeners, ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
+  const pass = analysisPass(scope, [contextReader(filter), ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
   return {
     ...pass,
     namesTopics: true,
@@ -70,10 +70,10 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
     },
     rows: (record) => stepRows(tracer, pass.observer.snapshot(record), new PacketNames(captures)),
     profile() {
-      const [only, other] = [...tracer.clients.values()].filter(({ merger }) => merger.steps.length > 0);
+      const [only, other] = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client : [])));
       if (!single?.isComplete || only === undefined || other !== undefined) return null;
       const { cluster } = scope;
-      const profile = [...cluster.profiles.all()].find(({ client }) => client.id === only.clientId && client.host === only.host);
+      const profile = cluster.profiles.of(only);
       return profile ? profileRow(cluster, profile, new PacketNames(captures)) : null;
     },
   };

@@ -2,7 +2,7 @@
 // family of APIs. `transfer.ts` handles Produce, Fetch and commits, and `fields.ts` is the fallback for all other messages.
 
 import { utf8Text } from '../base/wire/text.ts';
-import { hostOf } from '../contract/address.ts';
+import { clientHostOf, clientIdentity } from '../contract/client-identity.ts';
 import { missingReason, reasonText } from '../contract/reasons.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, KafkaConnection } from '../pipeline/kafka/exchange.ts';
@@ -33,7 +33,8 @@ export interface DescriberOptions {
 
 /**
  * Describes exchanges in a few words, for the line format, trace steps and the page. It reports changes since earlier exchanges, so it must
- * get each exchange exactly once, in order.
+ * get each exchange exactly once, in order. It compares the exchanges of one client. A caller that knows the clusters passes a `clientKey`
+ * that also differs between them.
  */
 export class Describer {
   readonly #say: NameFormatter;
@@ -49,28 +50,29 @@ export class Describer {
   }
 
   /** The first half of {@link describe}: summarizes a Produce, Fetch or commit without formatting it. Null for other APIs. */
-  transfer(decoded: DecodedExchange, outlines?: Outlines): Transfer | null {
+  transfer(decoded: DecodedExchange, outlines?: Outlines, clientKey?: string): Transfer | null {
     this.#say.topicNames = decoded.context?.topics;
     const transfer = transferOf(decoded, this.#say, outlines);
     if (transfer === null) return null;
-    const repeat = this.#repeats.markOf(transfer, decoded, this.#peerOf(decoded.exchange));
-    if (repeat !== '') transfer.mark = clauses(repeat, transfer.mark);
-    if (decoded.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, decoded.response));
+    const peer = this.#peerOf(decoded.exchange, clientKey);
+    this.#repeats.mark(transfer, decoded, peer);
+    if (decoded.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, decoded.response, peer));
     return transfer;
   }
 
-  describe(decoded: DecodedExchange, transfer = this.transfer(decoded)): Description {
+  describe(decoded: DecodedExchange, transfer = this.transfer(decoded), clientKey?: string): Description {
     const { exchange, forwarded, reason } = decoded;
+    const peer = this.#peerOf(exchange, clientKey);
     const api = forwarded === null ? codeName(apiNames, exchange.apiKey) : `Envelope: ${codeName(apiNames, forwarded.apiKey)}`;
     const asked = (forwarded ?? decoded).request;
-    const request = transfer ? transferRequest(transfer) : asked ? phraseOf(this.#context(decoded, asked)) : { text: 'not decoded' };
+    const request = transfer ? transferRequest(transfer) : asked ? phraseOf(this.#context(decoded, asked, peer)) : { text: 'not decoded' };
     const answered = forwarded?.response ?? decoded.response;
     if (answered === null) {
       const shortfall = missingText(decoded);
       const response = { text: clauses(transfer?.mark, shortfall) };
       return { api, request, response, shortfall, isBad: reason !== 'no-answer-asked' };
     }
-    const context = this.#context(decoded, answered);
+    const context = this.#context(decoded, answered, peer);
     const errors = transfer ? transfer.errors : errorsPhrase(context);
     let response = transfer ? transferPhrase(transfer) : (errors ?? phraseOf(context));
     if (errors !== null && exchange.apiKey === SASL_HANDSHAKE) response = { ...errors, detail: phraseOf(context).text };
@@ -79,8 +81,7 @@ export class Describer {
     return { api, request, response, shortfall, isBad: errors !== null || reason !== null };
   }
 
-  #context(decoded: DecodedExchange, message: Decoded): Context {
-    const { client } = this.#peerOf(decoded.exchange);
+  #context(decoded: DecodedExchange, message: Decoded, { client }: Peer): Context {
     return {
       decoded,
       message,
@@ -92,13 +93,14 @@ export class Describer {
     };
   }
 
-  #peerOf({ connection, clientId, request: { first } }: Exchange): Peer {
+  #peerOf({ connection, clientId, request: { first } }: Exchange, clientKey: string | undefined): Peer {
     let peer = this.#peers.get(connection);
     if (peer === undefined || peer.clientId !== clientId) {
-      const client = `${hostOf(connection.proxiedFor ?? connection.client)} ${clientId && term(utf8Text(clientId))}`;
+      const client = clientKey ?? clientIdentity(clientId && term(utf8Text(clientId)), clientHostOf(connection));
       peer = { client, clientId, firstRequest: first, lastRequest: first };
       this.#peers.set(connection, peer);
     }
+    peer.client = clientKey ?? peer.client;
     peer.lastRequest = first;
     return peer;
   }

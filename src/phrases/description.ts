@@ -13,6 +13,10 @@ export interface Phrase {
   readonly brief?: string;
   /** Whether the message is or reports a change, such as a new leader, a new assignment or an aborted transaction. */
   readonly isChange?: boolean;
+  /** Whether the message only prepares the client's work, like a Metadata request for no topics or the first round of a SCRAM login. */
+  readonly isSetup?: boolean;
+  /** Whether a response has no offset for any of the requested partitions. */
+  readonly lacksOffset?: boolean;
 }
 
 export interface Description {
@@ -48,7 +52,7 @@ export interface Context {
   readonly message: Decoded;
   readonly say: NameFormatter;
   readonly showSecrets: boolean;
-  /** Host and client id. */
+  /** A key for the client. */
   readonly client: string;
   readonly topicStates: Recent<TopicState>;
   /** The config keys that earlier requests wrote. */

@@ -16,12 +16,10 @@ type Topic = Bodies['MetadataResponse']['topics'][number];
 const MANY_TOPICS = 1000;
 const PARTITION_BYTES = 80;
 
-export const NO_TOPICS = 'no topics';
-
 export const metadataPhrases: Phrases = {
   // Version 0 has no null, and asks for all topics by an empty list.
   MetadataRequest: ({ topics }, context) =>
-    subjectText(context) || (topics === null || context.message.plan.version === 0 ? 'all topics' : NO_TOPICS),
+    subjectText(context) || (topics === null || context.message.plan.version === 0 ? 'all topics' : { text: 'no topics', isSetup: true }),
   MetadataResponse({ brokers, topics, clusterId }, context) {
     const addresses = brokersText(brokers, context.say);
     if (topics.length === 0) return wantsAllTopics(context) ? { text: many(0, 'topic'), detail: addresses } : addresses;

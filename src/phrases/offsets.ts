@@ -4,37 +4,35 @@ import { ENTRY_WORDS } from '../protocol/decode/decoded.ts';
 import { mentionsOf } from '../protocol/decode/mentions.ts';
 import { auxAt, fieldsNamed, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts';
 import { Kind } from '../protocol/schema/plan.ts';
-import type { Context, Phrases } from './description.ts';
+import type { Context, Phrase, Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
 import { dateText, joined, listed, partitionsText } from './words.ts';
 
 /** The names of the special timestamps -1, -2 and so on (`ListOffsetsRequest.java`). */
 const TIMES = ['latest', 'earliest', 'max timestamp', 'earliest local', 'latest tiered', 'earliest pending upload'];
 
-export const NO_OFFSET = 'no offset';
-
 /** Requests that look up or move offsets, apart from commits. */
 export const offsetPhrases: Phrases = {
   ListOffsetsRequest: ({ isolationLevel }, context) => ({
-    text: valuesText(context, ['timestamp'], (time) => TIMES[-1 - time] ?? `at ${dateText(time)}`),
+    ...valuesPhrase(context, ['timestamp'], (time) => TIMES[-1 - time] ?? `at ${dateText(time)}`),
     detail: isolationLevel === 1 ? 'read_committed' : '',
   }),
-  ListOffsetsResponse: (_, context) => valuesText(context, ['offset', 'oldStyleOffsets']),
+  ListOffsetsResponse: (_, context) => valuesPhrase(context, ['offset', 'oldStyleOffsets']),
   OffsetFetchRequest: (_, context) => subjectText(context),
-  OffsetFetchResponse: (_, context) => valuesText(context, ['committedOffset']),
-  OffsetForLeaderEpochRequest: (_, context) => valuesText(context, ['leaderEpoch'], (epoch) => `epoch ${epoch}`),
-  OffsetForLeaderEpochResponse: (_, context) => valuesText(context, ['endOffset'], (offset) => `ends @${offset}`),
+  OffsetFetchResponse: (_, context) => valuesPhrase(context, ['committedOffset']),
+  OffsetForLeaderEpochRequest: (_, context) => valuesPhrase(context, ['leaderEpoch'], (epoch) => `epoch ${epoch}`),
+  OffsetForLeaderEpochResponse: (_, context) => valuesPhrase(context, ['endOffset'], (offset) => `ends @${offset}`),
   DeleteRecordsRequest: (_, context) =>
-    valuesText(context, ['offset'], (offset) => `before ${offset < 0 ? 'the high watermark' : `@${offset}`}`),
-  DeleteRecordsResponse: (_, context) => valuesText(context, ['lowWatermark'], (offset) => `starts @${offset}`),
+    valuesPhrase(context, ['offset'], (offset) => `before ${offset < 0 ? 'the high watermark' : `@${offset}`}`),
+  DeleteRecordsResponse: (_, context) => valuesPhrase(context, ['lowWatermark'], (offset) => `starts @${offset}`),
 };
 
 /** One number for each partition: `orders-0 @5, orders-[1,2] no offset`. */
-function valuesText(
+function valuesPhrase(
   { message, say, decoded: { request } }: Context,
   fields: readonly string[],
-  textOf = (offset: number) => (offset < 0 ? NO_OFFSET : `@${offset}`),
-): string {
+  textOf = (offset: number) => (offset < 0 ? 'no offset' : `@${offset}`),
+): Phrase {
   const numberIn = (field: number): number => {
     if (field === NO_ENTRY) return -1;
     const { kind } = nodeAt(message, field);
@@ -51,17 +49,16 @@ function valuesText(
   );
   const [only, other] = alike;
   const isOfAllAsked = request !== null && message !== request && mentionsOf(request).partitions.length === values.length;
-  if (only !== undefined && other === undefined && isOfAllAsked) return textOf(only[0].value);
-  return (
-    listed(alike, (same) =>
-      joined(
-        ' ',
-        partitionsText(
-          same[0].topic,
-          same.map(({ partition }) => partition),
-        ),
-        textOf(same[0].value),
+  if (only !== undefined && other === undefined && isOfAllAsked) return { text: textOf(only[0].value), lacksOffset: only[0].value < 0 };
+  const text = listed(alike, (same) =>
+    joined(
+      ' ',
+      partitionsText(
+        same[0].topic,
+        same.map(({ partition }) => partition),
       ),
-    ) || 'no partitions'
+      textOf(same[0].value),
+    ),
   );
+  return { text: text || 'no partitions' };
 }

@@ -4,12 +4,11 @@ import { Resends } from '../protocol/decode/records/resends.ts';
 import { FETCH } from '../protocol/schema/api-keys.ts';
 import { Recent } from './recent.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
-import { PARTLY_AGAIN } from './transfer-text.ts';
 
 /** The client's side of a connection. */
 export interface Peer {
-  /** Host and client id. */
-  readonly client: string;
+  /** A key for the client. */
+  client: string;
   readonly clientId: Uint8Array | null;
   readonly firstRequest: PacketPosition;
   lastRequest: PacketPosition;
@@ -33,22 +32,21 @@ export class Repeats {
   readonly #commits = new Recent<number>();
   readonly #resends = new Resends();
 
-  /** A remark such as `fetched again`; empty for a routine transfer. Must get each exchange exactly once, in order. */
-  markOf(transfer: Transfer, decoded: DecodedExchange, peer: Peer): string {
+  /** Sets a transfer's `mark` or `overlap`. Must get each exchange exactly once, in order. */
+  mark(transfer: Transfer, decoded: DecodedExchange, peer: Peer): void {
     const { kind, group, partitions } = transfer;
     const { apiKey, connection } = decoded.exchange;
     // ShareFetch is not checked: members of a share group get whole batches, of which they acquire only a part (KIP-932).
-    if (kind === 'fetch') return apiKey === FETCH ? this.#fetched(transfer, connection.stream, peer) : '';
-    let mark = '';
+    if (apiKey === FETCH) this.#fetched(transfer, connection.stream, peer);
+    if (kind === 'fetch') return;
     for (const entry of partitions.all) {
-      if (kind === 'produce') mark = this.#sent(entry, decoded, peer) || mark;
+      if (kind === 'produce') transfer.mark = this.#sent(entry, decoded, peer) || transfer.mark;
       else if (kind === 'commit' && decoded.response?.hasErrorCode === false)
-        mark = this.#committed(entry, `${connection.server} ${group}`) || mark;
+        transfer.mark = this.#committed(entry, `${connection.server} ${group}`) || transfer.mark;
     }
-    return mark;
   }
 
-  #fetched(transfer: Transfer, stream: number, peer: Peer): string {
+  #fetched(transfer: Transfer, stream: number, peer: Peer): void {
     let hasOld = false;
     let hasNew = false;
     let isRewind = false;
@@ -68,9 +66,9 @@ export class Repeats {
       known.first = isAdjacent ? Math.min(first, known.first) : first;
       known.next = isAdjacent ? Math.max(next, known.next) : next;
     }
-    if (!hasOld) return '';
+    if (!hasOld) return;
     transfer.isRefetch = !isRewind;
-    return hasNew ? PARTLY_AGAIN : 'fetched again';
+    transfer.overlap = hasNew ? 'part' : 'all';
   }
 
   /**

@@ -3,8 +3,6 @@ import type { Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
 import { clauses, joined, listed, term } from './words.ts';
 
-export const LOGGED_IN = 'logged in';
-
 /** Phrases for handshakes, logins and transactions. */
 export const sessionPhrases: Phrases = {
   ApiVersionsRequest: ({ clientSoftwareName, clientSoftwareVersion }) => term(joined(' ', clientSoftwareName, clientSoftwareVersion)),
@@ -16,15 +14,17 @@ export const sessionPhrases: Phrases = {
   SaslAuthenticateResponse({ authBytes, sessionLifetimeMs = 0 }, { decoded: { sasl } }) {
     // SCRAM ends with a verifier (RFC 5802, section 7); OAUTHBEARER sends bytes only to report a failure (RFC 7628, section 3.2.2).
     const mechanism = sasl?.mechanism ?? '';
-    const isFinal = mechanism.startsWith('SCRAM')
+    const isScram = mechanism.startsWith('SCRAM');
+    const isFinal = isScram
       ? authBytes.toString('latin1', 0, 2) === 'v='
       : /^(PLAIN|OAUTHBEARER)$/.test(mechanism) && authBytes.length === 0;
-    if (sessionLifetimeMs > 0) return { text: LOGGED_IN, detail: `for ${durationText(sessionLifetimeMs)}` };
-    return isFinal ? LOGGED_IN : 'token exchanged';
+    if (sessionLifetimeMs > 0) return { text: 'logged in', detail: `for ${durationText(sessionLifetimeMs)}` };
+    return isFinal ? 'logged in' : { text: 'token exchanged', isSetup: isScram };
   },
   InitProducerIdRequest: ({ transactionalId, transactionTimeoutMs }, context) => ({
     text: subjectText(context),
     detail: transactionalId === null ? '' : `transaction timeout ${durationText(transactionTimeoutMs)}`,
+    isSetup: !transactionalId,
   }),
   InitProducerIdResponse: ({ producerId, producerEpoch }) => `producer id ${producerId}, epoch ${producerEpoch}`,
   AddPartitionsToTxnRequest: (_, context) => subjectText(context),

@@ -5,7 +5,6 @@ import type { PartitionTransfer, Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
 
 const DAY_MILLIS = 86_400_000;
-export const PARTLY_AGAIN = 'partly fetched again';
 
 /** `orders-0: 5 records`, `group billing orders-0 @125`. For a run of fetches that got records, only the result shows the offsets. */
 export function transferRequest(
@@ -40,18 +39,19 @@ function ageText({ millis, timestamp }: NonNullable<Transfer['age']>, isRun: boo
 
 /** The result of a transfer or of a run of transfers, preceded by the errors of any failed partitions. */
 export function transferPhrase(transfer: Transfer, isRun = false): Phrase {
-  const { kind, throttleMillis, partitions, errors, isConfirmed, refetched, batching } = transfer;
+  const { kind, throttleMillis, partitions, errors, isConfirmed, mark, batching } = transfer;
   const hasResult = (errors === null && isConfirmed) || (kind === 'fetch' && partitions.all.some(hasRecords));
   const throttle = throttleMillis > 0 && `throttled ${durationText(throttleMillis)}`;
-  const mark = refetched > 0 ? transfer.mark.replace(PARTLY_AGAIN, refetchedText(transfer)) : transfer.mark;
   // A consumer doesn't control the batch size, so batches of single records are not worth mentioning.
   const batches = kind === 'fetch' && clauses(isRun && batching?.sizeText(2), batching?.codecText());
   const result = hasResult && joined(' ', transferResult(transfer, isRun), batches && `(${batches})`);
-  return { text: clauses(errors?.text, result, mark, throttle), detail: errors?.detail ?? '' };
+  return { text: clauses(errors?.text, result, overlapText(transfer), mark, throttle), detail: errors?.detail ?? '' };
 }
 
-function refetchedText({ refetched, partitions }: Transfer): string {
-  return `${countText(refetched)} of ${countText(sumOf(partitions.all, ({ records }) => records))} fetched again`;
+function overlapText({ overlap, refetched, partitions }: Transfer): string {
+  if (overlap !== 'part') return overlap === null ? '' : 'fetched again';
+  const records = sumOf(partitions.all, (each) => each.records);
+  return `${refetched > 0 ? `${countText(refetched)} of ${countText(records)}` : 'partly'} fetched again`;
 }
 
 /** `offset 120`, `orders-0: 5 records @120-124`, for the partitions that didn't fail. */
@@ -64,7 +64,7 @@ function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean)
   if (kind === 'fetch') {
     return (
       listedParts(parts, (part) =>
-        joined(' ', isNamed && `${nameOf(part)}:`, recordsText(part), abortedText(part), offsetsText(part, rangeText)),
+        joined(' ', isNamed && `${nameOf(part)}:`, recordsText(part), droppedText(part), offsetsText(part, rangeText)),
       ) || 'no records'
     );
   }
@@ -126,14 +126,16 @@ function offsetsText(part: Part, textOf: (entry: PartitionTransfer) => string): 
 }
 
 function recordsText(part: Part): string {
-  const records = sumOf(part, (each) => each.records);
+  const records = sumOf(part, (each) => each.records + each.skippedRecords);
   if (part.some(({ isUncounted }) => isUncounted)) return records === 0 ? 'uncounted records' : `at least ${many(records, 'record')}`;
   return records === 0 && part[0].bytes > 0 ? 'control batch' : many(records, 'record');
 }
 
-function abortedText(part: Part): string {
-  const aborted = sumOf(part, (each) => each.abortedRecords);
-  return aborted === 0 ? '' : `(${countText(aborted)} aborted)`;
+/** The fetched records that the client doesn't pass on to the application. */
+function droppedText(part: Part): string {
+  const [skipped, aborted] = [sumOf(part, (each) => each.skippedRecords), sumOf(part, (each) => each.abortedRecords)];
+  const text = clauses(skipped > 0 && `${countText(skipped)} skipped`, aborted > 0 && `${countText(aborted)} aborted`);
+  return text && `(${text})`;
 }
 
 function rangeText({ first, next }: PartitionTransfer): string {

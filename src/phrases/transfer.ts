@@ -20,8 +20,10 @@ export interface Transfer {
   readonly group: string;
   /** The client settings that explain the behaviour: `acks=all, idempotent`. */
   readonly settings: string;
-  /** A remark on anything unusual, such as `fetched again`; otherwise empty. */
+  /** A remark on anything unusual, such as `batch sent again`; otherwise empty. */
   mark: string;
+  /** Whether all or a part of the fetched records had been fetched before. */
+  overlap: 'all' | 'part' | null;
   /** Whether the Fetch got the previous response's records again, which some consumers do as a matter of routine. */
   isRefetch: boolean;
   /** The number of records that had been fetched before; NaN if the offsets don't determine it, as in a compacted topic. */
@@ -48,6 +50,8 @@ export interface PartitionTransfer {
   /** The fetch offset, or the committed offset. */
   offset: number;
   records: number;
+  /** Further fetched records, which precede the fetch offset in their batch. The client skips them. */
+  skippedRecords: number;
   /** How many of the fetched records a read_committed consumer drops. */
   abortedRecords: number;
   /** Whether there may be more records, which could not be counted. */
@@ -104,6 +108,7 @@ export class Partitions {
       partition,
       offset: -1,
       records: 0,
+      skippedRecords: 0,
       abortedRecords: 0,
       isUncounted: false,
       bytes: 0,
@@ -131,6 +136,10 @@ export function transferOf(decoded: DecodedExchange, say: NameFormatter, known?:
   return apiKey === PRODUCE ? produced(decoded, asked, answered, say) : fetched(decoded, asked, answered, say);
 }
 
+export function isMarked({ mark, overlap }: Transfer): boolean {
+  return mark !== '' || overlap !== null;
+}
+
 /** Adds a later exchange to a run. */
 export function addTransfer(run: Transfer, later: Transfer): void {
   if (later.age !== null && Math.abs(later.age.millis) > Math.abs(run.age?.millis ?? 0)) run.age = later.age;
@@ -144,6 +153,7 @@ export function addTransfer(run: Transfer, later: Transfer): void {
     if (entry.first >= 0 && (sum.first < 0 || entry.first < sum.first)) sum.first = entry.first;
     sum.next = Math.max(sum.next, entry.next);
     sum.records += entry.records;
+    sum.skippedRecords += entry.skippedRecords;
     sum.abortedRecords += entry.abortedRecords;
     sum.isUncounted ||= entry.isUncounted;
     sum.bytes += entry.bytes;
@@ -211,6 +221,7 @@ function produced(
     newSessions: 0,
     partitions,
     isConfirmed: response?.error === null,
+    overlap: null,
     isRefetch: false,
     refetched: 0,
     batching,
@@ -233,6 +244,7 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     const isDense = batches.nextOffset - batches.firstOffset === batches.records;
     const skipped = isDense && entry.offset < batches.nextOffset ? Math.max(0, entry.offset - batches.firstOffset) : 0;
     entry.records = acquiredRecords || batches.records - skipped;
+    entry.skippedRecords = skipped;
     if (response !== null && outlined.abortedTransactions !== NO_ENTRY && entry.records > 0)
       entry.abortedRecords = Math.min(
         entry.records,
@@ -263,6 +275,7 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     newSessions,
     partitions,
     isConfirmed: response?.error === null,
+    overlap: null,
     isRefetch: false,
     refetched: 0,
     batching,
@@ -300,6 +313,7 @@ function committed({ request, response }: DecodedExchange, say: NameFormatter): 
     newSessions: 0,
     partitions,
     isConfirmed: response?.error === null,
+    overlap: null,
     isRefetch: false,
     refetched: 0,
     batching: null,

@@ -3,7 +3,7 @@ import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../contract/address
 import type { Losses } from '../../contract/records.ts';
 import type { ConnectionFacts, Side, Stall as StallFacts } from '../../pipeline/tcp/connection-facts.ts';
 import { isAfter } from '../instants.ts';
-import type { Origin } from '../model/clients.ts';
+import type { Client, Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { AtServer, Server } from '../model/server.ts';
 import { serverAt } from './servers.ts';
@@ -19,8 +19,19 @@ export type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
   readonly host: string;
 };
 
+/**
+ * What became of a connection.
+ *
+ * - `refused`: the server answered the SYN with a reset.
+ * - `unanswered`: the SYN was retransmitted and got no reply.
+ * - `closed-by-client`, `closed-by-server`: that side sent the first FIN or reset.
+ * - `reset-by-network`: something in between, such as a firewall, sent a reset.
+ * - `open`: the capture shows no end. That proves nothing unless `wouldShowClosing` (inference/coverage.ts) is true.
+ */
+export type Outcome = 'refused' | 'unanswered' | `closed-by-${Side}` | 'reset-by-network' | 'open';
+
 /** A TCP connection, whatever it speaks. */
-export type Connection = Resolved<ConnectionFacts>;
+export type Connection = Resolved<ConnectionFacts> & { readonly outcome: Outcome };
 export type Stall = Resolved<StallFacts>;
 
 /** SSH, HTTP and HTTPS. */
@@ -81,14 +92,37 @@ export function otherSide<Other>(side: Side | Other): Side | Other {
 /** The TCP connections, in the order in which they began. */
 export const tcpConnections = derived((cluster): Connection[] =>
   cluster.connections.watched.facts().flatMap((facts) => {
-    if (facts.attempts > 0) return resolved(cluster, facts);
+    if (facts.attempts > 0) return connectionFrom(cluster, facts);
     const { client: server, server: client, clientBytes: serverBytes, serverBytes: clientBytes, endedBy } = facts;
     const corrected = isReversed(cluster, facts)
       ? { ...facts, client, server, clientBytes, serverBytes, endedBy: otherSide(endedBy) }
       : facts;
-    return kafkaServers(cluster).has(corrected.server) ? resolved(cluster, corrected) : [];
+    return kafkaServers(cluster).has(corrected.server) ? connectionFrom(cluster, corrected) : [];
   }),
 );
+
+function connectionFrom(cluster: Cluster, facts: ConnectionFacts): Connection {
+  return Object.assign(resolved(cluster, facts), { outcome: outcomeOf(facts) });
+}
+
+function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts): Outcome {
+  if (answer === 'refused') return 'refused';
+  // A client that went on to send data did get a reply: that capture has only one direction.
+  if (answer === null && attempts > 1 && clientBytes === 0) return 'unanswered';
+  if (endedBy === null) return 'open';
+  if (endedBy === 'network') return 'reset-by-network';
+  return endedBy === 'client' ? 'closed-by-client' : 'closed-by-server';
+}
+
+const byClient = derived((cluster) => indexed(tcpConnections(cluster), ({ stream }) => cluster.network.byStream.get(stream)?.client));
+
+/**
+ * The connections on which a client sent the first request, in the order in which they began. A connection without a request, such as a
+ * refused one, has no client id: only its `host` is known.
+ */
+export function connectionsOf(cluster: Cluster, client: Client): readonly Connection[] {
+  return byClient(cluster).get(client) ?? [];
+}
 
 /** The data that is missing from the capture, not counting bytes that the network itself dropped. */
 export const captureLosses = derived((cluster): Losses => {
@@ -163,13 +197,10 @@ export function isProxyHeader(bytes: Uint8Array): boolean {
 }
 
 /** Whether the server closed a connection without sending any data, after the client's first bytes matched `begins`. */
-export function serverClosedAfter(begins: (bytes: Uint8Array) => boolean, { clientFirstBytes, serverBytes, endedBy }: Connection): boolean {
-  return serverBytes === 0 && endedBy === 'server' && begins(clientFirstBytes);
+export function serverClosedAfter(begins: (bytes: Uint8Array) => boolean, { clientFirstBytes, serverBytes, outcome }: Connection): boolean {
+  return serverBytes === 0 && outcome === 'closed-by-server' && begins(clientFirstBytes);
 }
 
-/**
- * Whether a SYN was retransmitted and got no reply. A client that went on to send data did get one: that capture has only one direction.
- */
-export function isSynUnanswered({ answer, attempts, clientBytes }: Connection): boolean {
-  return answer === null && attempts > 1 && clientBytes === 0;
+export function isSynUnanswered({ outcome }: Connection): boolean {
+  return outcome === 'unanswered';
 }

@@ -1,6 +1,7 @@
+import { clientIdentity } from '../../contract/client-identity.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 
 /**
@@ -39,16 +40,17 @@ export function originText({ client, principal }: Origin): number {
 }
 
 /** Creates exactly one object for each client, so that `===` compares clients. */
-export class Clients {
-  readonly #clients: BoundedMap<string, Client>;
+export class Clients extends Store {
+  readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS);
   #serial = 0;
 
-  constructor(limits: Limits) {
-    this.#clients = new BoundedMap(limits, 'clients', MAX_CLIENTS);
-  }
-
   of(id: string | null, host: string): Client {
-    const key = id === null ? host : `${host} ${id}`;
-    return this.#clients.ensure(key, () => ({ serial: this.#serial++, id, host, nodeId: null, isBootstrapped: false }));
+    return this.#clients.ensure(clientIdentity(id, host), () => ({
+      serial: this.#serial++,
+      id,
+      host,
+      nodeId: null,
+      isBootstrapped: false,
+    }));
   }
 }

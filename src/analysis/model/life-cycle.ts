@@ -1,4 +1,5 @@
-import type { Closing } from '../../pipeline/kafka/exchange.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { apiKeysOf, FETCH } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Origin } from './clients.ts';
@@ -12,7 +13,8 @@ const discoveryApis = apiKeysOf('Metadata', 'FindCoordinator');
  * others.
  */
 export const preparingApis: ReadonlySet<number> = new Set([
-  ...[...handshakeApis, ...discoveryApis],
+  ...handshakeApis,
+  ...discoveryApis,
   ...apiKeysOf('InitProducerId', 'GetTelemetrySubscriptions', 'PushTelemetry'),
 ]);
 /**
@@ -22,70 +24,119 @@ export const preparingApis: ReadonlySet<number> = new Set([
 const IDLE_CLOSE_MILLIS = 15_000;
 /** A close after waiting this long for a response counts as a timeout, unless the request was a Fetch, which is a long poll. */
 const TIMEOUT_MILLIS = 1000;
+/** A client that is without connections for less time is only changing its connection, unless it restarts. */
+const RECONNECT_MILLIS = 500;
+
+/** A client's first new connection after it had closed all its connections. */
+export interface Reconnect {
+  readonly at: PacketPosition;
+  readonly awayMillis: number;
+  /** Only the first request after the handshakes shows this, so it may become true after the reconnect has been recorded. */
+  isRestart: boolean;
+}
 
 /**
- * Infers when a client process started and exited, which no request states. A start is assumed when a client without connections opens one
- * and asks for the brokers. It counts as a restart only if the client had begun its work, and had then closed all its connections itself,
- * neither after a timeout nor because they were idle.
+ * When a client started, reconnected, restarted and ended. No request states that, so it is inferred. Whether the client left its group is
+ * in inference/connections/departures.ts.
+ *
+ * A start is assumed when a client without connections opens one and asks for the brokers. It counts as a restart only if the client had
+ * begun its work, and had then closed all its connections itself, neither after a timeout nor because they were idle.
  */
-export class ClientRuns {
+export class LifeCycle {
   /** Its earliest and its latest exchange. */
   first: Origin;
   latest: Origin;
-  /** The number of starts during the capture. */
-  starts = 0;
   /** The client started before the capture: a connection was already open, or it used a broker without first asking for it. */
   wasRunning = false;
+  restarts = 0;
+  /** The number of reconnects, which includes the restarts, and the latest of them. */
+  reconnects = 0;
+  lastReconnect: Reconnect | null = null;
+  /** The connections on which it sent a request, and how many of them are still open. */
   connections = 0;
+  openConnections = 0;
   /** The latest close of a connection. */
   lastClosing: Closing | null = null;
-  #openConnections = 0;
-  /** The next request after the handshakes shows whether this is a start. */
-  #mayBeStarting = false;
+  /** The latest close after which the client had no connection. */
+  lastDisconnect: PacketPosition | null = null;
+  /** Its latest request at the time when it last sent a LeaveGroup of unknown effect, or when bytes of a connection were last missing. */
+  mayHaveLeftAfter: PacketPosition | null = null;
+  #hasStarted = false;
+  /** The next request after the handshakes shows whether this is the first start, or whether this reconnect is a restart. */
+  #possibleStart: 'first' | Reconnect | null = null;
   #isPastBootstrap = false;
 
   constructor(first: Origin) {
     this.first = this.latest = first;
   }
 
-  /** How the client's last connection ended; null while it has an open connection. */
-  get end(): Closing | null {
-    return this.#openConnections === 0 ? this.lastClosing : null;
+  /** The number of starts during the capture. */
+  get starts(): number {
+    return Number(this.#hasStarted) + this.restarts;
   }
 
-  connected(isFromStart: boolean): void {
-    this.wasRunning ||= !isFromStart;
-    // The first response on an older connection may come after the first request on a new one.
-    if (!isFromStart && this.lastClosing === null) this.starts = 0;
-    if (!isFromStart) this.#mayBeStarting = false;
-    else if (this.connections === 0 || this.#hasExited()) this.#mayBeStarting = true;
+  /** How the client's last connection ended; null while it has an open connection. */
+  get end(): Closing | null {
+    return this.openConnections === 0 ? this.lastClosing : null;
+  }
+
+  connected({ fromStart, opened }: KafkaConnection): void {
+    const { end } = this;
+    if (!fromStart) {
+      this.wasRunning = true;
+      this.#possibleStart = null;
+      // The first response on an older connection may come after the first request on a new one.
+      if (this.lastClosing === null) this.#hasStarted = false;
+    } else if (this.connections === 0) this.#possibleStart = 'first';
+    else if (end?.by === 'client' && opened !== undefined && !isAfter(end.at, opened)) {
+      const reconnect = { at: opened, awayMillis: elapsed(end.at, opened), isRestart: false };
+      if (reconnect.awayMillis >= RECONNECT_MILLIS) this.#reconnected(reconnect);
+      if (this.#isExit(end)) this.#possibleStart = reconnect;
+    }
     this.connections++;
-    this.#openConnections++;
+    this.openConnections++;
   }
 
   requested(origin: Origin): void {
     const { apiKey } = origin;
     if (isAfter(origin.last, this.latest.last)) this.latest = origin;
     else if (isAfter(this.first.first, origin.first)) this.first = origin;
-    if (this.#isPastBootstrap && !this.#mayBeStarting) return;
-    if (handshakeApis.has(apiKey)) return;
-    if (this.#mayBeStarting && discoveryApis.has(apiKey)) {
-      this.starts++;
-      this.#isPastBootstrap = false;
-    } else if (this.starts === 0) this.wasRunning = true;
-    this.#mayBeStarting = false;
+    const start = this.#possibleStart;
+    if ((this.#isPastBootstrap && start === null) || handshakeApis.has(apiKey)) return;
+    if (start !== null && discoveryApis.has(apiKey)) this.#started(start);
+    else if (!this.#hasStarted) this.wasRunning = true;
+    this.#possibleStart = null;
     this.#isPastBootstrap ||= !preparingApis.has(apiKey);
   }
 
   closed(closing: Closing): void {
-    this.#openConnections--;
     if (this.lastClosing === null || isAfter(closing.at, this.lastClosing.at)) this.lastClosing = closing;
+    if (--this.openConnections === 0) this.lastDisconnect = this.lastClosing.at;
   }
 
-  #hasExited(): boolean {
-    const { end, latest } = this;
-    if (end?.by !== 'client' || !this.#isPastBootstrap) return false;
+  mayHaveLeft(): void {
+    this.mayHaveLeftAfter = this.latest.last;
+  }
+
+  #started(start: 'first' | Reconnect): void {
+    this.#isPastBootstrap = false;
+    if (start === 'first') this.#hasStarted = true;
+    else {
+      start.isRestart = true;
+      this.restarts++;
+      this.#reconnected(start);
+    }
+  }
+
+  #reconnected(reconnect: Reconnect): void {
+    if (reconnect !== this.lastReconnect) this.reconnects++;
+    this.lastReconnect = reconnect;
+  }
+
+  /** Whether the client's close of its last connection looks like the exit of a working process. */
+  #isExit({ at }: Closing): boolean {
+    const { latest } = this;
     const wasWaiting = latest.last === latest.first && latest.apiKey !== FETCH;
-    return !(elapsed(latest.last, end.at) > (wasWaiting ? TIMEOUT_MILLIS : IDLE_CLOSE_MILLIS));
+    return this.#isPastBootstrap && !(elapsed(latest.last, at) > (wasWaiting ? TIMEOUT_MILLIS : IDLE_CLOSE_MILLIS));
   }
 }

@@ -1,9 +1,9 @@
 import type { Software } from '../../contract/profile-row.ts';
 import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
-import type { Closing } from '../../pipeline/kafka/exchange.ts';
-import { type Limits, textLength } from './bounded.ts';
-import { ClientRuns } from './life-cycle.ts';
+import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import { Store, textLength } from './bounded.ts';
 import type { Client, Origin } from './clients.ts';
+import { LifeCycle } from './life-cycle.ts';
 import type { Server } from './server.ts';
 import { SmallMap } from './small-map.ts';
 import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts';
@@ -35,7 +35,7 @@ export class Profile {
   readonly requests = new SmallMap<number, number>();
   /** By server and API key, the version of the latest request that got a response without an error. */
   served: Map<Server, SmallMap<number, number>> | null = null;
-  readonly runs: ClientRuns;
+  readonly lifeCycle: LifeCycle;
   /** Where the time of its Produce, Fetch and ShareFetch requests went, by API key. */
   readonly timeBreakdowns = new SmallMap<number, RequestTimeBreakdown>();
   /** By name or id of the topic. */
@@ -53,7 +53,7 @@ export class Profile {
 
   constructor(origin: Origin) {
     this.client = origin.client;
-    this.runs = new ClientRuns(origin);
+    this.lifeCycle = new LifeCycle(origin);
   }
 }
 
@@ -69,28 +69,20 @@ export class ProfiledConnection {
   fetchMinBytes: number | null = null;
   fetchMaxWaitMs: number | null = null;
   hasShownBatch = false;
+  hasShownPartition = false;
   principal: string | null = null;
   software: Software | null = null;
 
   constructor(profile: Profile) {
     this.profile = profile;
   }
-
-  closed(closing: Closing): void {
-    this.profile.runs.closed(closing);
-  }
 }
 
 /** The profiles of clients. At a limit new entries are refused instead of old ones evicted, so that a profile never lacks its beginning. */
-export class Profiles {
+export class Profiles extends Store {
   readonly #profiles = new Map<Client, Profile>();
   readonly #refused = new WeakSet<Client>();
-  readonly #limits: Limits;
-  #capacityLeft = MAX_PROFILE_ENTRIES;
-
-  constructor(limits: Limits) {
-    this.#limits = limits;
-  }
+  readonly #entries = this.budget('details of client profiles', MAX_PROFILE_ENTRIES);
 
   all(): Iterable<Profile> {
     return this.#profiles.values();
@@ -101,10 +93,10 @@ export class Profiles {
   }
 
   /** Records the first exchange of a client on a connection. Returns null if the limit on profiles has been reached. */
-  connected(origin: Origin, isFromStart: boolean): ProfiledConnection | null {
+  connected(origin: Origin, connection: KafkaConnection): ProfiledConnection | null {
     const profile = this.#profiles.get(origin.client) ?? this.#add(origin);
     if (profile === null) return null;
-    profile.runs.connected(isFromStart);
+    profile.lifeCycle.connected(connection);
     return new ProfiledConnection(profile);
   }
 
@@ -151,8 +143,8 @@ export class Profiles {
   #add(origin: Origin): Profile | null {
     const { client } = origin;
     const isRefused = this.#refused.has(client);
-    if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#capacityLeft <= 0) {
-      if (!isRefused) this.#limits.drop('profiles of further clients');
+    if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#entries.isUsedUp) {
+      if (!isRefused) this.limits.drop('profiles of further clients');
       this.#refused.add(client);
       return null;
     }
@@ -169,12 +161,7 @@ export class Profiles {
   }
 
   #reserve(profile: Profile, text: number): boolean {
-    if (this.#capacityLeft > 0) {
-      this.#capacityLeft -= 1 + Math.floor(text / ENTRY_TEXT);
-      return true;
-    }
-    if (!profile.isPartial) this.#limits.drop('details of client profiles');
-    profile.isPartial = true;
-    return false;
+    profile.isPartial ||= !this.#entries.take(1 + Math.floor(text / ENTRY_TEXT));
+    return !profile.isPartial;
   }
 }

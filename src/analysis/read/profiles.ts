@@ -4,6 +4,7 @@ import type { Profile, ProfiledConnection } from '../model/profiles.ts';
 import { type ConnectionTimer, RequestTimeBreakdown } from '../model/time-breakdown.ts';
 import { topicOf } from './commits.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
+import { lifeCycles } from './life-cycles.ts';
 import { batchesOf } from './partitions.ts';
 import type { Api, Read, ReadExchange, Reader } from './reader.ts';
 
@@ -17,15 +18,13 @@ const WHOLE_WAIT_SHARE = 0.95;
 /** Settings by the Java client's config key. A value is null or undefined if the request doesn't have it. */
 type Settings = Readonly<Record<string, string | number | null | undefined>>;
 
-/** Who each client is, the settings that its requests show, and how it spends its time. Must come after the reader of fetches. */
-export const profiles: Reader = {
-  every(exchange, cluster) {
-    const { origin, decoded, session } = exchange;
-    const connection = session.profiled.get(origin.client) ?? addConnection(exchange, cluster);
-    if (connection === null) return;
+/** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
+export const profileDetails = {
+  every({ origin, decoded, session }, cluster) {
+    const connection = session.profiled.get(origin.client);
+    if (connection === undefined) return;
     const { profile } = connection;
     const { apiKey } = origin;
-    profile.runs.requested(origin);
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
     if (decoded.response?.hasErrorCode === false) cluster.profiles.served(connection, origin, decoded.exchange.apiVersion);
     // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
@@ -39,10 +38,6 @@ export const profiles: Reader = {
 
   gap({ profiled }) {
     for (const { produces, fetches } of profiled.values()) for (const timer of [produces, fetches]) timer.interrupted();
-  },
-
-  closed(_connection, closing, { profiled }) {
-    for (const connection of profiled.values()) connection.closed(closing);
   },
 
   Produce: ofProfiled(readProduce),
@@ -86,17 +81,21 @@ export const profiles: Reader = {
     'group.protocol': 'streams',
     'group.instance.id': instanceId,
   })),
-};
+} satisfies Reader;
 
-/** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
-function addConnection({ origin, session }: ReadExchange, cluster: Cluster): ProfiledConnection | null {
-  const connection = cluster.profiles.connected(origin, session.connection.fromStart);
-  if (connection === null) return null;
-  const [earlier] = session.profiled.values();
-  if (earlier !== undefined) earlier.profile.sharesConnections = true;
-  session.profiled.set(origin.client, connection);
-  return connection;
-}
+/** Whole profiles. */
+export const profiles: Reader = {
+  ...lifeCycles,
+  ...profileDetails,
+  every(exchange, cluster) {
+    lifeCycles.every(exchange, cluster);
+    profileDetails.every(exchange, cluster);
+  },
+  gap(session) {
+    lifeCycles.gap(session);
+    profileDetails.gap(session);
+  },
+};
 
 /** Wraps a reader function so that it skips the clients that have no profile because the limit was reached. */
 function ofProfiled<Name extends Api>(
@@ -144,9 +143,13 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   if (request.sessionId !== 0 && request.sessionEpoch === -1 && request.topics.length === 0) return;
   const { profile } = connection;
   const { minBytes, maxWaitMs } = request;
+  // A Fetch in a session names only the partitions that changed (KIP-227), so the first one in the capture may name none.
+  if (!connection.hasShownPartition) {
+    connection.hasShownPartition = request.topics[0]?.partitions[0] !== undefined;
+    if (connection.hasShownPartition || connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, cluster);
+  }
   if (minBytes !== connection.fetchMinBytes || maxWaitMs !== connection.fetchMaxWaitMs) {
     note(cluster, profile, { 'fetch.min.bytes': minBytes, 'fetch.max.wait.ms': maxWaitMs });
-    if (connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, cluster);
     connection.fetchMinBytes = minBytes;
     connection.fetchMaxWaitMs = maxWaitMs;
   }

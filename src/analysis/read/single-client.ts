@@ -5,18 +5,17 @@ import { commits } from './commits.ts';
 import { connections } from './connections.ts';
 import { errors } from './errors.ts';
 import { fetches } from './fetch.ts';
-import { groupMembers } from './groups.ts';
 import { Hooks } from './hooks.ts';
 import { pathUses } from './network.ts';
 import { produces } from './produce.ts';
-import { profiles } from './profiles.ts';
+import { profileDetails } from './profiles.ts';
 import type { Reader } from './reader.ts';
 
 /**
- * The readers that a profile needs, in the order of `allReaders`. Transactions are left out, because a trace reads those of all clients
- * anyway.
+ * The readers that a profile needs, in the order of `allReaders`. Life cycles, groups and transactions are left out, because a trace
+ * reads them anyway.
  */
-const profileReaders = [pathUses, connections, errors, produces, fetches, commits, groupMembers, profiles];
+const profileReaders: readonly Reader[] = [pathUses, connections, errors, produces, fetches, commits, profileDetails];
 
 /**
  * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads the clients
@@ -42,7 +41,6 @@ export class SingleClientReader {
       gap(...given) {
         for (const reader of profileReaders) reader.gap?.(...given);
       },
-      closed: (...given) => profiles.closed?.(...given),
     };
   }
 

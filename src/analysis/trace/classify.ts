@@ -1,14 +1,12 @@
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { Describer } from '../../phrases/describer.ts';
 import { type Description, phraseText } from '../../phrases/description.ts';
-import { NO_TOPICS } from '../../phrases/metadata.ts';
-import { LOGGED_IN } from '../../phrases/sessions.ts';
-import type { Outlines, Transfer } from '../../phrases/transfer.ts';
+import { isMarked, type Outlines, type Transfer } from '../../phrases/transfer.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Reason } from '../../pipeline/kafka/exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import { apiKeysOf, apiNames, INIT_PRODUCER_ID, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { apiKeysOf, apiNames, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
 import { type Entry, type MergeRule, mergeRules } from './step.ts';
@@ -53,14 +51,14 @@ export function isChangeApi(apiKey: number): boolean {
 }
 
 /** Classifies an exchange: which other exchanges it can be folded with into one step, and which steps it ends. */
-export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer: Describer): Entry {
+export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer: Describer, clientKey: string): Entry {
   const { exchange, reason } = decoded;
   const { apiKey, connection, request, response } = exchange;
   const answered = decoded.forwarded?.response ?? decoded.response;
   const error = answered === null ? NO_ENTRY : firstError(answered);
   const errorCode = answered === null || error === NO_ENTRY ? 0 : auxAt(answered, error);
-  const transfer = describer.transfer(decoded, outlines);
-  const description = transfer !== null && errorCode === 0 && reason === null ? null : describer.describe(decoded, transfer);
+  const transfer = describer.transfer(decoded, outlines, clientKey);
+  const description = transfer !== null && errorCode === 0 && reason === null ? null : describer.describe(decoded, transfer, clientKey);
   const latency = latencyMillis(exchange);
   // Time spent queued behind an earlier request on the connection, such as a long poll, doesn't make this request slow.
   const isSlow = (latency ?? 0) - (exchange.waited?.nanos ?? 0) / 1e6 - (transfer?.waitMillis ?? 0) > SLOW_MILLIS;
@@ -93,7 +91,7 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
 
 function mergeKeyOf({ kind }: MergeRule, transfer: Transfer | null, description: Description | null): string {
   if (transfer !== null)
-    return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
+    return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.overlap} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
   if (description === null || kind === 'routine' || kind === 'setup') return description?.api ?? '';
   return `${description.api} ${phraseText(description.request)} ${description.response.text}`;
 }
@@ -102,26 +100,26 @@ function mergeRuleOf(decoded: DecodedExchange, errorCode: number, transfer: Tran
   const { exchange, reason, forwarded } = decoded;
   const { apiKey } = forwarded ?? exchange;
   // Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it.
-  const isUsuallyInFlight = (transfer?.kind === 'fetch' && transfer.mark === '') || apiKey === METADATA || heartbeatApis.has(apiKey);
+  const isUsuallyInFlight = (transfer?.kind === 'fetch' && !isMarked(transfer)) || apiKey === METADATA || heartbeatApis.has(apiKey);
   if ((isClosed(reason) || reason === 'capture-ended') && isUsuallyInFlight) return mergeRules.setup;
   if (faults.has(reason)) return mergeRules.error;
   const answered = errorCode === 0 ? null : (forwarded?.response ?? decoded.response);
   if (answered !== null && firstError(answered, (code) => !isRoutineError(apiKey, code)) !== NO_ENTRY) return mergeRules.error;
   if (transfer?.isRefetch) return mergeRules.refetch;
-  if (transfer !== null) return transfer.mark !== '' || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
+  if (transfer !== null) return isMarked(transfer) || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
   if (errorCode !== 0 && negotiatedApis.has(apiKey)) return mergeRules.setup;
   return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, description, decoded);
 }
 
-function mergeRuleOfApi(apiKey: number, { request, response, isBad }: Description, { exchange, sasl }: DecodedExchange): MergeRule {
+function mergeRuleOfApi(apiKey: number, { request, response, isBad }: Description, { exchange }: DecodedExchange): MergeRule {
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
   if (runApis.has(apiKey)) return mergeRules.run;
   const setupIf = (isSetup: boolean | undefined) => (isSetup && !isBad ? mergeRules.setup : mergeRules.background);
   if (setupApis.has(apiKey)) return setupIf(true);
   if (lookupApis.has(apiKey)) return mergeRules.lookup;
-  if (apiKey === METADATA) return setupIf(request.text === NO_TOPICS);
+  if (apiKey === METADATA) return setupIf(request.isSetup);
   // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
   if (apiKey === SASL_HANDSHAKE) return setupIf(exchange.apiVersion > 0);
-  if (apiKey === SASL_AUTHENTICATE) return setupIf(sasl?.mechanism?.startsWith('SCRAM') && response.text !== LOGGED_IN);
-  return apiKey === INIT_PRODUCER_ID && request.text === '' ? mergeRules.setup : mergeRules.change;
+  if (apiKey === SASL_AUTHENTICATE) return setupIf(response.isSetup);
+  return request.isSetup ? mergeRules.setup : mergeRules.change;
 }

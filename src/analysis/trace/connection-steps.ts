@@ -2,19 +2,20 @@ import { countText, durationText, many } from '../../base/text/quantities.ts';
 import { joined, listed } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
-import { API_VERSIONS, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
+import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { Connection } from '../entities/connections.ts';
 import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
-import { SLOW_MILLIS } from './classify.ts';
-import type { ConnectedPeriod } from './connected-period.ts';
-import { type Membership, memberApis } from './memberships.ts';
+import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
+import { heartbeatApis, SLOW_MILLIS } from './classify.ts';
 import { type ConnectionEvent, connectionEventEntry, type Entry, mergeRules } from './step.ts';
 
 /** Long enough for a TLS handshake and a failed login, but too short for real work. */
 const BRIEF_MILLIS = 2000;
+
+const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'OffsetCommit');
 
 interface Request extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
   readonly first: PacketPosition;
@@ -34,8 +35,8 @@ export class ConnectionHistory {
   hasWorked = false;
   /** Whether the connection had only successful admin requests, so that its close is routine. */
   isAdmin = true;
-  /** The last member of a classic group that used the connection. */
-  member: Membership | null = null;
+  /** Whether the connection had a request that members of groups send to their coordinator. */
+  isOfMember = false;
   /** Whether bytes of the connection have been missing since the last complete exchange. */
   followsGap = false;
 
@@ -48,6 +49,7 @@ export class ConnectionHistory {
     if (isClosed(reason)) this.pending ??= this.last;
     this.followsGap = reason === 'gap' || reason === 'snaplen';
     this.hasWorked ||= apiKey !== FIND_COORDINATOR && mergeRule !== mergeRules.setup && mergeRule !== mergeRules.background;
+    this.isOfMember ||= memberApis.has(apiKey) || heartbeatApis.has(apiKey);
     this.isAdmin &&= transfer === null && mergeRule.kind !== 'error' && mergeRule !== mergeRules.run && !memberApis.has(apiKey);
     if (apiKey === API_VERSIONS && reason === null) this.software ||= description?.request.text ?? '';
   }
@@ -70,22 +72,22 @@ export function connectEntry({ client, server, tls }: KafkaConnection, at: Packe
     { client, server, first: at, last: at },
     {
       notes: [software, tls?.version ?? ''].filter(Boolean),
-      text: (count, notes) => joined(' ', `opened ${connectionsText(count)}`, notes.length > 0 && `(${listed(notes)})`),
+      text: (count, { notes }) => joined(' ', `opened ${connectionsText(count)}`, notes.length > 0 && `(${listed(notes)})`),
     },
   );
 }
 
-/** The entry for the first new connection of a client that had closed all its connections. */
-export function returnEntry(
-  { client, server }: KafkaConnection,
-  at: PacketPosition,
-  { number, total, awayMillis }: ConnectedPeriod,
-): Entry {
-  const text = (count: number) =>
-    count === 1
-      ? `connected again (${ordinal(number)} time), ${durationText(awayMillis)} after closing all its connections`
-      : `connected again ${many(count, 'time')} after closing all its connections (${many(total.count, 'time')} in all)`;
-  return connectionEventEntry('return', mergeRules.return, { client, server, first: at, last: at }, { text, notes: [] });
+/** The entry for a client's latest reconnect. */
+export function reconnectEntry({ client, server }: KafkaConnection, { at, awayMillis }: Reconnect, lifeCycle: LifeCycle): Entry {
+  const number = lifeCycle.reconnects + 1;
+  const text: ConnectionEvent['text'] = (count, { restarts }) => {
+    const again =
+      count === 1
+        ? `connected again (${ordinal(number)} time), ${durationText(awayMillis)} after closing all its connections`
+        : `connected again ${many(count, 'time')} after closing all its connections (${many(lifeCycle.reconnects + 1, 'time')} in all)`;
+    return joined(' and ', restarts > 0 && (count === 1 ? 'restarted' : `restarted ${many(restarts, 'time')}`), again);
+  };
+  return connectionEventEntry('reconnect', mergeRules.reconnect, { client, server, first: at, last: at }, { text, notes: [] });
 }
 
 function ordinal(number: number): string {
@@ -93,8 +95,12 @@ function ordinal(number: number): string {
   return countText(number) + ((!isTeen && ['', 'st', 'nd', 'rd'][number % 10]) || 'th');
 }
 
-export function closeEntry({ client, server }: KafkaConnection, { by, beganWithReset, at }: Closing, history: ConnectionHistory): Entry {
-  const { last, hasWorked, member } = history;
+export function closeEntry(
+  { stream, client, server }: KafkaConnection,
+  { by, beganWithReset, at }: Closing,
+  history: ConnectionHistory,
+): Entry {
+  const { last, hasWorked, isOfMember } = history;
   const pending = history.pending ?? (last?.answered && isAfter(last.answered, at) ? last : null);
   const waited = elapsed(pending?.first ?? null, at);
   const cutsResponse = history.pending?.answering != null && isAfter(at, history.pending.answering);
@@ -107,7 +113,7 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
   const lastSeen = history.followsGap || !last ? 'unread data' : request;
   const moment = pending ? `${waited < 0 ? 'before' : 'during'} ${request}` : `after ${lastSeen}`;
   const verb = beganWithReset ? 'reset' : 'closed';
-  const text: ConnectionEvent['text'] = (count, notes, hasForeignResets) => {
+  const text: ConnectionEvent['text'] = (count, { notes, hasForeignResets }) => {
     const when = count === 1 && waited >= 0 && !cutsResponse ? `${durationText(waited)} into ${request}` : listed(notes);
     const who = beganWithReset && hasForeignResets ? `the ${by}'s side` : by;
     return `${who} ${verb} ${connectionsText(count)} ${when}`;
@@ -116,16 +122,16 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
     `${mergeRule.kind} ${mergeRule.ends} ${by} ${verb} ${abandonedRequest}`,
     mergeRule,
     { client, server, first: at, last: at },
-    { text, notes: [moment], member: by === 'client' ? member : null },
+    { text, notes: [moment], ...(isOfMember && { memberStream: stream }) },
   );
 }
 
 /** Describes the stage at which a connection without a readable request was closed; empty if that is not notable. */
 export function unreadCloseMoment(connection: Connection): string {
-  const { attempts, clientBytes, serverBytes, endedBy, first, ended } = connection;
+  const { attempts, clientBytes, serverBytes, outcome, first, ended } = connection;
   if (clientBytes + serverBytes === 0) return 'with no data in the capture';
   if (attempts === 0) return '';
-  if (serverBytes === 0 && endedBy === 'server') return 'without a reply';
+  if (serverBytes === 0 && outcome === 'closed-by-server') return 'without a reply';
   if (isHandshakeUnfinished(connection)) return 'during the TLS handshake';
   return elapsed(first, ended) < BRIEF_MILLIS ? `within ${durationText(BRIEF_MILLIS)}` : '';
 }

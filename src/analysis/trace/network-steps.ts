@@ -1,12 +1,11 @@
 import { bytesText, durationText, many } from '../../base/text/quantities.ts';
-import { STALL_LABEL } from '../../contract/step-words.ts';
 import { portPacketsFilter } from '../../contract/wireshark-filter.ts';
 import { clauses, joined } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
-import { carriesKafka, isForKafka, isSynUnanswered, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
+import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
 import { stalls } from '../inference/network/paths.ts';
 import { elapsed, inOrder, type PacketNames } from '../instants.ts';
@@ -17,6 +16,8 @@ import { connectionEventEntry, type Entry, type MergeRule, mergeRules } from './
 export interface NetworkEntry extends Entry {
   readonly stream: number;
 }
+
+const CLOSERS = { 'closed-by-client': 'client', 'closed-by-server': 'server', 'reset-by-network': 'something in between' };
 
 type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
@@ -49,7 +50,9 @@ export function networkEntries(
       const exactText = stallText(stall, `${stall.outcome === 'recovered' ? '' : 'at least '}${durationText(stall.millis)}`);
       const where = wireshark(packets, stall);
       const text = (count: number) => (count === 1 ? `${exactText}; ${where}` : `${times(foldedText, count)}; the first in ${where}`);
-      return { ...entry(stall, mergeRule, stall.first, stall.last, text), key: `${stall.outcome === 'recovered'} ${foldedText}` };
+      const key = `${stall.outcome === 'recovered'} ${foldedText}`;
+      const isStall = stall.kind === 'zero-window' || stall.kind === 'unacknowledged';
+      return { ...entry(stall, mergeRule, stall.first, stall.last, text), key, connectionEvent: { text, notes: [], isStall } };
     }),
     ...pathFaults(cluster).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
   ]);
@@ -101,14 +104,14 @@ function times(text: string, count: number): string {
 }
 
 function unreadEntries(facts: Connection): NetworkEntry[] {
-  const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, endedBy, isReset } = facts;
-  if (answer === 'refused') return [entry(facts, mergeRules.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
-  if (isSynUnanswered(facts))
+  const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, outcome, isReset } = facts;
+  if (outcome === 'refused') return [entry(facts, mergeRules.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
+  if (outcome === 'unanswered')
     return [entry(facts, mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
   const isEmpty = clientBytes + serverBytes === 0;
-  const closer = `${endedBy === 'network' ? 'something in between' : endedBy} ${isReset ? 'reset' : 'closed'}`;
+  const closer = outcome === 'open' ? '' : `${CLOSERS[outcome]} ${isReset ? 'reset' : 'closed'}`;
   if (isEmpty && attempts > 0 && ended !== null) {
-    const mergeRule = endedBy === 'client' ? mergeRules.background : mergeRules.fault;
+    const mergeRule = outcome === 'closed-by-client' ? mergeRules.background : mergeRules.fault;
     return [entry(facts, mergeRule, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`)];
   }
   const content = isEmpty ? 'no data' : isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
@@ -131,12 +134,12 @@ function stallText(stall: Stall, time: string): string {
   const { kind, sender, retransmissions, evidence, ttls } = stall;
   if (kind === 'foreign-reset')
     return `the ${sender} got a reset from something in between${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
-  if (kind === 'zero-window') return `${STALL_LABEL} the ${otherSide(sender)} did not read for ${time} (zero window)`;
+  if (kind === 'zero-window') return `stall: the ${otherSide(sender)} did not read for ${time} (zero window)`;
   if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
   return clauses(
     isUnconfirmed(stall)
-      ? `network ${STALL_LABEL} a TCP segment of the ${sender} was lost, and the capture has no retransmission`
-      : `network ${STALL_LABEL} the ${sender}'s data was not acknowledged for ${time}`,
+      ? `network stall: a TCP segment of the ${sender} was lost, and the capture has no retransmission`
+      : `network stall: the ${sender}'s data was not acknowledged for ${time}`,
     retransmissions > 0 && many(retransmissions, 'retransmission'),
     ...(evidence === null ? [] : evidenceTexts(evidence)),
   );

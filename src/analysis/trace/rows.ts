@@ -5,22 +5,22 @@ import { plain, withMessages } from '../../contract/message.ts';
 import type { StepRow } from '../../contract/step-row.ts';
 import { isoTime } from '../../contract/time.ts';
 import { phraseText } from '../../phrases/description.ts';
-import { NO_OFFSET } from '../../phrases/offsets.ts';
 import { joined } from '../../phrases/words.ts';
 import { apiKeysOf, apiNames, JOIN_GROUP, SYNC_GROUP } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
-import { brokerAt } from '../entities/brokers.ts';
+import { brokerAt, hasSeveralClusters } from '../entities/brokers.ts';
 import { resolved } from '../entities/connections.ts';
 import { serverAt } from '../entities/servers.ts';
+import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { lacksPackets } from '../inference/coverage.ts';
 import { stalls } from '../inference/network/paths.ts';
 import { compareTimes, elapsed, isAfter, type PacketNames } from '../instants.ts';
+import type { Client } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { SLOW_MILLIS } from './classify.ts';
-import { isGoneWithoutLeave } from './memberships.ts';
 import { networkEntries } from './network-steps.ts';
-import type { Step } from './step.ts';
+import { mergeRules, type Step } from './step.ts';
 import { StepMerger } from './step-merger.ts';
 import { stepText } from './step-text.ts';
 import type { TracedClient, Tracer } from './tracer.ts';
@@ -31,16 +31,20 @@ const STORM_REQUESTS = 100;
 const offsetFetchApis = apiKeysOf('OffsetFetch');
 const topologyApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
-type Client = Pick<TracedClient, 'host' | 'clientId' | 'merger'>;
+/** The steps of a client, or of a host's connections without a client id. */
+interface ClientSteps {
+  readonly client: Pick<Client, 'id' | 'host'>;
+  readonly merger: StepMerger;
+}
 
 /** The steps of all clients in order of time. */
 export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames): StepRow[] {
   const foreign = new Set(stalls(cluster).flatMap(({ kind, client }) => (kind === 'foreign-reset' ? hostOf(client) : [])));
-  const isOneCluster = cluster.brokers.clusterIds.size <= 1;
+  const isOneCluster = !hasSeveralClusters(cluster);
   const shown = new Map<string, string>();
-  const withoutOffset = new Set<string>();
-  const end = tracer.stoppedAt ?? cluster.capture.end;
-  const rowOf = ({ host, clientId }: Client, step: Step): StepRow => {
+  const departed = new Map(departuresWithoutLeaving(cluster).map(({ connection, member }) => [connection.stream, member]));
+  const findingNoOffsetAgain = new Set(tracer.clients.flatMap(({ merger }) => stepsFindingNoOffsetAgain(merger.steps)));
+  const rowOf = ({ host, id: clientId }: ClientSteps['client'], step: Step): StepRow => {
     const { entry, first, last, count, servers } = step;
     const { client, server, apiKey, errorCode, isPending, transfer } = entry;
     const waited = elapsed(first, cluster.capture.end);
@@ -49,8 +53,8 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     const isOverdue = isLong && !lacksPackets(cluster) && apiKey !== JOIN_GROUP && apiKey !== SYNC_GROUP;
     const traceFacts = {
       hasForeignResets: foreign.has(hostOf(client)),
-      lacksLeave: [...(step.members ?? [])].some(([member, closedAt]) => isGoneWithoutLeave(member, closedAt, end, lacksPackets(cluster))),
-      lacksOffsetAgain: offsetFetchApis.has(apiKey ?? -1) && lacksOffsetAgain(step, `${host} ${clientId}`, withoutOffset),
+      departed: step.memberStreams?.flatMap((stream) => departed.get(stream) ?? [])[0],
+      lacksOffsetAgain: findingNoOffsetAgain.has(step),
     };
     const text = joined('; ', stepText(step, traceFacts), isLong && `sent ${durationText(waited)} before the end`);
     const row: StepRow = {
@@ -68,23 +72,30 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
       apiName: apiKey === null ? null : codeName(apiNames, apiKey),
       errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
       maxLatencyMs: step.maxLatencyMillis,
+      ...(entry.connectionEvent?.isStall && { isStall: true }),
       text,
     };
     // `text` is already redacted: the describer has inserted the pseudonyms.
     return withMessages(row, { text: plain(text) });
   };
-  return [...tracer.clients.values(), ...networkClients(tracer, cluster, packets)]
-    .flatMap((client) => client.merger.steps.map((step) => ({ client, step })))
-    .sort((one, other) => compareTimes(one.step.first, other.step.first))
+  // A reconnect comes before the step of its connection, which has the same time.
+  const rank = ({ entry }: Step) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
+  return [...tracer.clients, ...networkClients(tracer, cluster, packets)]
+    .flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })))
+    .sort((one, other) => compareTimes(one.step.first, other.step.first) || rank(one.step) - rank(other.step))
     .map(({ client, step }) => rowOf(client, step));
 }
 
-/** Whether an OffsetFetch found no committed offset again. `withoutOffset` collects each client's requests that found none so far. */
-function lacksOffsetAgain({ descriptions }: Step, client: string, withoutOffset: Set<string>): boolean {
-  const keys = [...descriptions].flatMap(([request, { response }]) => (response.text === NO_OFFSET ? `${client} ${request}` : []));
-  const isAgain = keys.some((key) => withoutOffset.has(key));
-  for (const key of keys) withoutOffset.add(key);
-  return isAgain;
+/** The steps of one client in which an OffsetFetch found no committed offset, as the same request had in an earlier step. */
+function stepsFindingNoOffsetAgain(steps: readonly Step[]): Step[] {
+  const withoutOffset = new Set<string>();
+  return steps.filter(({ entry, descriptions }) => {
+    if (!offsetFetchApis.has(entry.apiKey ?? -1)) return false;
+    const requests = [...descriptions].flatMap(([request, { response }]) => (response.lacksOffset ? request : []));
+    const isAgain = requests.some((request) => withoutOffset.has(request));
+    for (const request of requests) withoutOffset.add(request);
+    return isAgain;
+  });
 }
 
 /** The kind of a step, which is known only when the step is complete. `shown` has the last response to each request for topic metadata. */
@@ -110,10 +121,10 @@ function kindOf(
  * The network steps, by client. If the filter has options that only requests can match, it keeps the network faults of the clients with
  * matching requests, and of their hosts.
  */
-function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames): Iterable<Client> {
+function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames): Iterable<ClientSteps> {
   const { clientByStream, stoppedAt, scope } = tracer;
-  const chosenHosts = new Set([...tracer.clients.values()].flatMap(({ host, merger }) => (merger.steps.length > 0 ? host : [])));
-  const clients = new Map<TracedClient | string, Client>();
+  const chosenHosts = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
+  const clients = new Map<TracedClient | string, ClientSteps>();
   for (const entry of networkEntries(
     cluster,
     packets,
@@ -125,10 +136,10 @@ function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames):
     const connection = { stream, client, server, fromStart: false };
     const [owner, host] = [clientByStream[stream], hostOf(client)];
     if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlaps(first, last)) continue;
-    const clientId = owner?.clientId ?? null;
+    const clientId = owner?.client.id ?? null;
     const isRelated = owner ? owner.merger.steps.length > 0 : mergeRule.kind === 'error' && chosenHosts.has(host);
     if (!isRelated && !tracer.choosesAllOf(connection, clientId)) continue;
-    const known = clients.get(owner ?? host) ?? { host, clientId, merger: new StepMerger() };
+    const known = clients.get(owner ?? host) ?? { client: { id: clientId, host }, merger: new StepMerger() };
     clients.set(owner ?? host, known);
     known.merger.add(entry);
   }

@@ -104,7 +104,8 @@ export class StepMerger {
       lastRecords: null,
       aborts: null,
       timing: null,
-      members: null,
+      memberStreams: null,
+      restarts: 0,
     };
     this.steps.push(step);
     if (!this.#openSteps.has(apiKey)) this.#openSteps.set(apiKey, new Map());
@@ -135,7 +136,8 @@ export class StepMerger {
 function isInterrupted({ step, interruptions }: OpenStep, now: PacketPosition): boolean {
   for (let index = 0; index < interruptions.length; index++) {
     let { next } = interruptions[index] as Interruption;
-    for (; next?.at && isAfter(step.entry.first, next.at); next = next.next) interruptions[index] = next;
+    // An event in the step's own first packet doesn't end it: a restart is known only after the step for its connection has begun.
+    for (; next?.at && (next.at === step.entry.first || isAfter(step.entry.first, next.at)); next = next.next) interruptions[index] = next;
     if (next?.at && !isAfter(next.at, now)) return true;
   }
   return false;
@@ -150,7 +152,10 @@ function fold(step: Step, entry: Entry): number {
   step.servers.add(entry.server);
   if (entry.aborts) step.aborts = addAborts(step.aborts, entry.aborts);
   if (connectionEvent !== null) for (const note of connectionEvent.notes) step.notes.add(note);
-  if (connectionEvent?.member) step.members = (step.members ?? new Map()).set(connectionEvent.member, last);
+  if (connectionEvent?.memberStream !== undefined) {
+    step.memberStreams ??= [];
+    step.memberStreams.push(connectionEvent.memberStream);
+  }
   if (connectionEvent === null && entry !== step.entry) {
     step.timing ??= new StepTiming(step.entry.first, step.entry.latencyMillis);
     step.timing.add(entry.first, latencyMillis);
@@ -170,7 +175,7 @@ function addDescription(step: Step, description: Description): number {
   return earlier === undefined ? 3 * ITEM_BYTES + phraseText(request).length + phraseText(response).length : 0;
 }
 
-function itemsOf({ entry, servers, notes, members, timing }: Step): number {
+function itemsOf({ entry, servers, notes, memberStreams, timing }: Step): number {
   const buckets = timing === null ? 0 : timing.intervals.bucketCount + timing.latencies.bucketCount;
-  return servers.size + notes.size + (members?.size ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
+  return servers.size + notes.size + (memberStreams?.length ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
 }

@@ -1,13 +1,13 @@
 import { grouped } from '../../base/collections.ts';
 import { countText, durationText, many } from '../../base/text/quantities.ts';
 import { type Description, phraseText } from '../../phrases/description.ts';
-import { NO_OFFSET } from '../../phrases/offsets.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
 import { transferPhrase, transferRequest } from '../../phrases/transfer-text.ts';
 import { clauses, joined, listed } from '../../phrases/words.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../instants.ts';
+import type { Member } from '../model/members.ts';
 import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import type { Step } from './step.ts';
@@ -16,25 +16,27 @@ const SHOWN_REQUESTS = 2;
 /** If a run of fetches ends with no records for longer than this, the text says so. */
 const NO_RECORDS_MILLIS = 30_000;
 
+const classicGroupApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
+
 /** Facts about a step that only the rest of the trace shows. */
 export interface TraceFacts {
   readonly hasForeignResets: boolean;
-  /** For a close: a group member went away without a LeaveGroup. */
-  readonly lacksLeave: boolean;
+  /** For a close: a member that went away without leaving its group. */
+  readonly departed: Member | undefined;
   /** For an OffsetFetch: an earlier step of the client found no committed offset either. */
   readonly lacksOffsetAgain: boolean;
 }
 
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
-export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffsetAgain }: TraceFacts): string {
-  const { entry, count, notes, pauseMillis, isRecurring, maxLatencyMillis } = step;
+export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAgain }: TraceFacts): string {
+  const { entry, count, notes, restarts, pauseMillis, isRecurring, maxLatencyMillis } = step;
   const { connectionEvent, transfer, description, apiKey, isLate } = entry;
   const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
   return joined(
     '; ',
     connectionEvent === null
       ? `${head} ${transfer === null ? requestsText(step, lacksOffsetAgain) : runText(step, transfer)}`
-      : clauses(connectionEvent.text(count, [...notes], hasForeignResets), lacksLeave && 'without LeaveGroup'),
+      : clauses(connectionEvent.text(count, { notes: [...notes], restarts, hasForeignResets }), departed && departureText(departed)),
     step.aborts && abortsText(step.aborts),
     step.timing?.text(transfer?.kind, isRecurring),
     isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,
@@ -42,6 +44,11 @@ export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffset
     entry.remark,
     isRecurring && 'recurring',
   );
+}
+
+/** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
+function departureText({ origin, latest }: Member): string {
+  return classicGroupApis.has(origin.apiKey) || classicGroupApis.has(latest.apiKey) ? 'without LeaveGroup' : 'without leaving its group';
 }
 
 function arrow(request: string, response: string): string {
@@ -55,7 +62,7 @@ function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boole
     const [{ response }] = same;
     const result = index > 0 && response.detail === alike[0]?.[0].response.detail ? response.text : phraseText(response);
     const requests = listed(same, ({ request }: Description) => phraseText(request), ' | ', SHOWN_REQUESTS);
-    return arrow(requests, joined(' ', hasVaried && 'last:', result, lacksOffsetAgain && result === NO_OFFSET && 'again'));
+    return arrow(requests, joined(' ', hasVaried && 'last:', result, lacksOffsetAgain && response.lacksOffset && 'again'));
   });
   const others = alike.slice(SHOWN_REQUESTS).flat().length;
   return joined('; ', ...shown, others > 0 && many(others, 'other request'));

@@ -3,7 +3,6 @@ import type { Description } from '../../phrases/description.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Aborts } from './aborts.ts';
-import type { Membership } from './memberships.ts';
 import type { StepTiming } from './step-timing.ts';
 
 /** Which of a client's other steps an event ends. Each level also ends the steps that the lower levels end. */
@@ -32,17 +31,19 @@ export const mergeRules = {
   connect: { kind: 'connection', ends: BreakLevel.none, endedBy: BreakLevel.session },
   close: { kind: 'connection', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
   adminClose: { kind: 'setup', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
-  return: { kind: 'change', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  reconnect: { kind: 'change', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
   fault: { kind: 'error', ends: BreakLevel.none, endedBy: BreakLevel.session },
 } as const satisfies Record<string, MergeRule>;
 
 /** An event that is not a decoded exchange, such as a TCP connect, a close, a stall or a TLS alert. */
 export interface ConnectionEvent {
-  /** The text for `count` such events, given the notes of all of them. */
-  text(count: number, notes: readonly string[], hasForeignResets: boolean): string;
+  /** The text for `count` such events, given the notes of all of them and how many of them were restarts. */
+  text(count: number, facts: { readonly notes: readonly string[]; readonly restarts: number; readonly hasForeignResets: boolean }): string;
   readonly notes: readonly string[];
-  /** For a close by the client: the group member that used the connection. */
-  readonly member?: Membership | null;
+  /** For the close of a connection that a group member may have used: its stream number. */
+  readonly memberStream?: number;
+  /** The text states how long the connection stalled. */
+  readonly isStall?: boolean;
 }
 
 /** An exchange or an event, before folding. */
@@ -92,8 +93,10 @@ export interface Step {
   aborts: Aborts | null;
   /** Null until the step has a second exchange. */
   timing: StepTiming | null;
-  /** For closes: the group members that used the connections, and when each connection was closed. */
-  members: Map<Membership, PacketPosition> | null;
+  /** For closes: the {@link ConnectionEvent.memberStream} of each. */
+  memberStreams: number[] | null;
+  /** For reconnects: how many of them were restarts. */
+  restarts: number;
 }
 
 export function connectionEventEntry(

@@ -1,33 +1,31 @@
 // This folder folds each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run of
 // fetches. `classify.ts` decides what an exchange folds with and which steps it ends, `step-merger.ts` does the folding, and `phrases/`
-// supplies the words. `connected-period.ts` separates the runs of a client's process, and `memberships.ts` tracks group members across connections.
+// supplies the words. Who a client is, when it restarted and whether it left its group come from the model.
 //
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
 
 import { many } from '../../base/text/quantities.ts';
-import { utf8Text } from '../../base/wire/text.ts';
-import { hostOf } from '../../contract/address.ts';
-import { MAX_TRACE_BYTES } from '../../limits.ts';
+import { MAX_CLIENTS, MAX_TRACE_BYTES } from '../../limits.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
 import { phraseText } from '../../phrases/description.ts';
 import { Recent } from '../../phrases/recent.ts';
 import type { Outlines } from '../../phrases/transfer.ts';
-import { term } from '../../phrases/words.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { isAfter } from '../instants.ts';
+import type { Client, Origin } from '../model/clients.ts';
+import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
+import { PerCluster } from '../model/per-cluster.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { Scope } from '../scope/scope.ts';
 import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
-import { ConnectedPeriod } from './connected-period.ts';
-import { ConnectionHistory, closeEntry, connectEntry, returnEntry } from './connection-steps.ts';
-import { Memberships } from './memberships.ts';
+import { ConnectionHistory, closeEntry, connectEntry, reconnectEntry } from './connection-steps.ts';
 import { PauseDetector } from './pause-detector.ts';
-import { connectionEventEntry, type Entry, mergeRules } from './step.ts';
+import { connectionEventEntry, type Entry, mergeRules, type Step } from './step.ts';
 import { type BreakReason, StepMerger } from './step-merger.ts';
 
 export interface TracerOptions extends DescriberOptions {
@@ -36,24 +34,25 @@ export interface TracerOptions extends DescriberOptions {
   readonly maxBytes?: number;
 }
 
-/** One client id on one host. */
+/** The steps of one client in one cluster. A client such as MirrorMaker uses the same topic and group names in two clusters. */
 export interface TracedClient {
-  readonly host: string;
-  readonly clientId: string | null;
+  readonly client: Client;
+  /** Unique among all traced clients, for keys of maps. */
+  readonly key: string;
+  /** Null if the filter excludes the client's id, or at the limit on profiles. */
+  lifeCycle: LifeCycle | null;
   readonly merger: StepMerger;
   readonly pauseDetectors: Map<number, PauseDetector>;
   lastTransfer: PacketPosition | null;
-  period: ConnectedPeriod;
 }
 
 class TracedConnection extends ConnectionHistory {
   client: TracedClient | null = null;
-  clientId: Uint8Array | null = null;
-  period: ConnectedPeriod | null = null;
   isChosen = false;
 }
 
-const CLIENT_BYTES = 1000;
+/** With its profile in the model. */
+const CLIENT_BYTES = 2000;
 const ALERT_BYTES = 400;
 const STREAM_BYTES = 16;
 
@@ -63,7 +62,7 @@ const STREAM_BYTES = 16;
  */
 export class Tracer {
   readonly #apis: ReadonlySet<number> | 'all';
-  readonly clients = new Map<string, TracedClient>();
+  readonly clients: TracedClient[] = [];
   /** The client of each TCP stream that had a request; null if the filter excludes the client. */
   readonly clientByStream: (TracedClient | null)[] = [];
   readonly alerts: (ConnectionName & { alert: TlsAlert })[] = [];
@@ -72,7 +71,9 @@ export class Tracer {
   readonly #describer: Describer;
   readonly #tracedConnections = new WeakMap<KafkaConnection, TracedConnection>();
   readonly #states = new Recent<string>();
-  readonly #memberships = new Memberships();
+  readonly #byClient: PerCluster<Client, TracedClient>;
+  /** The step of each reconnect that may yet turn out to be a restart; null for the other reconnects that have been traced. */
+  readonly #reconnectSteps = new WeakMap<Reconnect, Step | null>();
   readonly scope: Scope;
   #bytesLeft: number;
 
@@ -81,17 +82,19 @@ export class Tracer {
     this.#apis = options.apis ?? 'all';
     this.#bytesLeft = options.maxBytes ?? MAX_TRACE_BYTES;
     this.#describer = new Describer(options);
+    this.#byClient = new PerCluster(scope.cluster.brokers, scope.cluster.limits, 'clients', MAX_CLIENTS);
   }
 
-  exchange(decoded: DecodedExchange, outlines: Outlines, aborted: Transaction | null = null): void {
+  exchange(decoded: DecodedExchange, origin: Origin, outlines: Outlines, aborted: Transaction | null): void {
     if (this.stoppedAt !== null) return;
     const { filter } = this.scope;
     const { exchange } = decoded;
     const { connection, apiKey } = exchange;
     const chosen = this.#apis !== 'all' && !this.#apis.has(apiKey) ? null : filter === null ? decoded : filter.apply(decoded);
     const traced = this.#tracedConnectionOf(connection);
-    const client = this.#clientOn(traced, connection, exchange.clientId, exchange.request.first);
-    let entry = entryOf(chosen ?? decoded, outlines, this.#describer);
+    const client = this.#clientOn(traced, connection, origin);
+    if (client.lifeCycle?.lastReconnect) this.#reconnect(client, connection, client.lifeCycle, client.lifeCycle.lastReconnect);
+    let entry = entryOf(chosen ?? decoded, outlines, this.#describer, client.key);
     if (aborted !== null) entry = { ...entry, aborts: abortsOf(aborted) };
     const overtaker = traced.overtakerOf(exchange);
     if (overtaker !== null) {
@@ -100,7 +103,6 @@ export class Tracer {
     }
     const reason = this.#breakBefore(entry, client, traced, connection);
     traced.note(entry, exchange);
-    traced.member = this.#memberships.note(decoded, entry.errorCode, client.period) ?? traced.member;
     if (chosen === null) return;
     if (!traced.isChosen) this.#connect(client, connection, traced);
     if (entry.transfer !== null) client.lastTransfer = entry.first;
@@ -109,24 +111,18 @@ export class Tracer {
   }
 
   /** A request of an API that Apache Kafka doesn't have. */
-  unknown({ connection, clientId, apiKey, first, response }: Call): void {
+  unknown({ connection, response }: Call, origin: Origin): void {
     if (this.stoppedAt !== null) return;
-    const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, clientId, first);
-    if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.clientId)) return;
+    const { apiKey, first, last } = origin;
+    const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, origin);
+    if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.client.id)) return;
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
-    const entry = connectionEventEntry(
-      text(1),
-      mergeRules.lookup,
-      { ...connection, first, last: response?.last ?? first },
-      { text, notes: [] },
-    );
+    const entry = connectionEventEntry(text(1), mergeRules.lookup, { ...connection, first, last }, { text, notes: [] });
     this.#add(client, { ...entry, apiKey });
   }
 
   gap(connection: KafkaConnection): void {
-    const traced = this.#tracedConnectionOf(connection);
-    traced.followsGap = true;
-    if (traced.period !== null) traced.period.losses++;
+    this.#tracedConnectionOf(connection).followsGap = true;
   }
 
   tls({ stream, client, server, alert }: TlsFacts): void {
@@ -139,8 +135,7 @@ export class Tracer {
     const traced = this.#tracedConnections.get(connection);
     if (!traced?.client || this.stoppedAt !== null) return;
     const kept = { ...closing, at: copyPosition(closing.at) };
-    traced.period?.closed(kept, traced.hasWorked && !traced.isAdmin, traced.pending !== null);
-    if (this.#isInWindow(kept.at) && (traced.isChosen || this.choosesAllOf(connection, traced.client.clientId)))
+    if (this.#isInWindow(kept.at) && (traced.isChosen || this.choosesAllOf(connection, traced.client.client.id)))
       this.#add(traced.client, closeEntry(connection, kept, traced));
   }
 
@@ -155,14 +150,19 @@ export class Tracer {
     return this.#apis === 'all' && (filter === null || (filter.isHeadOnly && !filter.options.slowerThan && !filter.options.apiVersion));
   }
 
-  /** Adds a connection to its client's connected period. This happens at the first request, because only a request has the client id. */
-  #enter(client: TracedClient, connection: KafkaConnection, traced: TracedConnection): void {
-    const { opened = null } = connection;
-    const period = client.period.opened(opened);
-    if (period !== client.period && opened !== null && this.#isInWindow(opened) && this.choosesAllOf(connection, client.clientId))
-      this.#add(client, returnEntry(connection, opened, period), 'jump');
-    client.period = period;
-    traced.period = period;
+  /** Adds the step for a client's latest reconnect, and counts it as a restart as soon as the model does. */
+  #reconnect(client: TracedClient, connection: KafkaConnection, lifeCycle: LifeCycle, reconnect: Reconnect): void {
+    let step = this.#reconnectSteps.get(reconnect);
+    if (step === undefined) {
+      const entry = reconnectEntry(connection, reconnect, lifeCycle);
+      const isChosen = this.#isInWindow(reconnect.at) && this.choosesAllOf(connection, client.client.id);
+      if (isChosen) this.#add(client, entry, 'jump');
+      step = (isChosen && client.merger.latest(entry)) || null;
+      this.#reconnectSteps.set(reconnect, step);
+    }
+    if (step === null || !reconnect.isRestart) return;
+    step.restarts++;
+    this.#reconnectSteps.set(reconnect, null);
   }
 
   /** Adds the step for an opened connection. If the client has transferred data since its last connect step, a new step begins. */
@@ -196,42 +196,45 @@ export class Tracer {
     return traced;
   }
 
-  #clientOn(traced: TracedConnection, connection: KafkaConnection, id: Uint8Array | null, at: PacketPosition): TracedClient {
+  #clientOn(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, first }: Origin): TracedClient {
+    const previous = traced.client;
     // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
-    if (traced.client !== null && (traced.clientId === id || id === null)) return traced.client;
-    const host = hostOf(connection.proxiedFor ?? connection.client);
-    const clientId = id && utf8Text(id);
-    const key = `${host} ${JSON.stringify(clientId)}`;
-    const client = this.clients.get(key) ?? {
-      host,
-      clientId,
+    const client = sender.id === null && previous !== null ? previous.client : sender;
+    const known = this.#byClient.get(server, client);
+    if (known === previous) return known;
+    const { filter, cluster } = this.scope;
+    const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(client.id) !== false;
+    if (!isWanted && previous?.client === client) return previous;
+    const current = known ?? {
+      client,
+      key: `${client.serial} ${this.#byClient.allOf(client).length}`,
+      lifeCycle: null,
       merger: new StepMerger(),
       pauseDetectors: new Map(),
       lastTransfer: null,
-      period: new ConnectedPeriod(),
     };
-    const { filter } = this.scope;
-    const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
-    const isNew = isWanted && !this.clients.has(key);
-    if (isNew) this.clients.set(key, client);
-    this.#countMemory((traced.client === null ? STREAM_BYTES : 0) + (isNew ? CLIENT_BYTES + 2 * key.length : 0), at);
-    this.clientByStream[connection.stream] = isWanted ? client : null;
-    if (traced.client === null) this.#enter(client, connection, traced);
-    traced.clientId = id;
-    traced.client = client;
-    return client;
+    current.lifeCycle ??= cluster.profiles.of(client)?.lifeCycle ?? null;
+    if (isWanted && known === undefined) {
+      this.#byClient.set(server, client, current);
+      this.clients.push(current);
+      this.#countMemory(CLIENT_BYTES + 2 * (client.id?.length ?? 0), first);
+    }
+    if (previous === null) this.#countMemory(STREAM_BYTES, first);
+    this.clientByStream[connection.stream] = isWanted ? current : null;
+    traced.client = current;
+    return current;
   }
 
   #breakBefore(
     entry: Entry,
-    { host, clientId, pauseDetectors, merger }: TracedClient,
+    { key: clientKey, pauseDetectors, merger }: TracedClient,
     { followsGap }: TracedConnection,
     { opened }: KafkaConnection,
   ): BreakReason {
     const { apiKey, transfer, description } = entry;
     if (apiKey === null) return null;
     if (description !== null && !description.isBad && stateApis.has(apiKey)) {
-      const key = `${host} ${term(clientId ?? '')} ${entry.server} ${apiKey} ${description.request.text}`;
+      const key = `${clientKey} ${entry.server} ${apiKey} ${description.request.text}`;
       const before = this.#states.get(key);
       const now = phraseText(description.response);
       if (before !== now) this.#states.set(key, now, now.length);

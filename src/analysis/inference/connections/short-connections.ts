@@ -82,13 +82,13 @@ function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): 
 
 /** `older` is the earlier connection of the same peer that the server kept open longest. */
 function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
-  const { attempts, answer, first, ended, endedBy, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
+  const { attempts, answer, first, ended, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   const millis = elapsed(first, ended);
   const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
   if (!isShort) return null;
   if (serverBytes === 0)
     return older !== null && isRejected(connection, older) && beginsValidly(cluster, connection, older) ? 'rejected' : null;
-  if (cluster.network.byStream.has(connection.stream)) return endedBy === 'client' ? 'done' : null;
+  if (cluster.network.byStream.has(connection.stream)) return outcome === 'closed-by-client' ? 'done' : null;
   return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
 }
 
@@ -111,10 +111,10 @@ function encryptedEnding(connection: Connection): Ending | null {
   return closedBy === 'server' && responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES ? 'dismissed' : null;
 }
 
-function isRejected({ first, ended, endedBy }: Connection, older: Connection): boolean {
+function isRejected({ first, ended, outcome }: Connection, older: Connection): boolean {
   // A server that is shutting down closes the older connections soon afterwards.
-  const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.endedBy === 'server' ? TIMEOUT_MILLIS : 0);
-  return endedBy === 'server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
+  const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.outcome === 'closed-by-server' ? TIMEOUT_MILLIS : 0);
+  return outcome === 'closed-by-server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
 }
 
 /** Whether the client gave the server no reason to close. */

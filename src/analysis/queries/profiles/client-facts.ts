@@ -4,6 +4,7 @@ import { METADATA, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../../protocol/schema/error-table.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../entities/traffic.ts';
+import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { positionsOf } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -39,6 +40,8 @@ export interface ClientFacts {
   readonly replicates: readonly TopicUse[];
   /** The periods in which this client was a member of a consumer group. */
   readonly members: readonly Member[];
+  /** The times when it went away without leaving its group. */
+  readonly departures: readonly Departure[];
   /** The client's errors, without throttling and without errors that are a normal step of the protocol. */
   readonly failures: readonly Failure[];
   readonly stages: readonly Stage[];
@@ -46,6 +49,7 @@ export interface ClientFacts {
 
 const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
+const departuresByClient = derived((cluster) => indexed(departuresWithoutLeaving(cluster), ({ member }) => member.latest.client));
 const failuresByClient = derived(({ errors }) => indexed(errors.all(), ({ origin }) => origin.client));
 const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ origin }) => origin.client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
@@ -72,6 +76,7 @@ export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
     reads,
     replicates: usesAs('follower'),
     members,
+    departures: departuresByClient(cluster).get(client) ?? [],
     failures: (failuresByClient(cluster).get(client) ?? []).filter(
       ({ code, origin }) => code !== THROTTLED && !isRoutineError(origin.apiKey, code),
     ),

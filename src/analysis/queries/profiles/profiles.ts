@@ -37,11 +37,11 @@ export function* profileRows({ cluster, filter, matches }: Scope, packets: Packe
 export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNames): ProfileRow {
   const facts = factsOf(cluster, profile);
   const { writes, reads, stages } = facts;
-  const { client, runs, principals, software, timeBreakdowns } = profile;
+  const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
   const found = [...workLines(cluster, facts), ...timeLines(profile), ...progressLines(cluster, facts)];
   const lines = found.map(({ text, traits }) => ({ text: sentence(text), isUnusual: traits.length > 0 }));
   const text = say.joined(' ', ...lines.map((each) => each.text));
-  const { end, latest } = runs;
+  const { end, latest } = lifeCycle;
   const row: ProfileRow = {
     type: 'profile',
     clientId: client.id,
@@ -58,10 +58,10 @@ export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNa
     })),
     timing: Array.from(timeBreakdowns, ([apiKey, breakdown]) => timingOf(apiKey, breakdown)),
     stages,
-    starts: runs.starts,
+    starts: lifeCycle.starts,
     endedBy: end?.by ?? null,
-    ...packets.ref(runs.first.first),
-    firstTime: isoTime(runs.first.first),
+    ...packets.ref(lifeCycle.first.first),
+    firstTime: isoTime(lifeCycle.first.first),
     lastTime: isoTime(end !== null && isAfter(end.at, latest.last) ? end.at : latest.last),
     unusual: traits.filter((trait) => found.some((each) => each.traits.includes(trait))),
     text: messageText(text),

@@ -1,5 +1,4 @@
 import { grouped, sumOf } from '../../../base/collections.ts';
-import { isLoopback } from '../../../contract/address.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import {
   FETCH,
@@ -10,14 +9,14 @@ import {
   SASL_HANDSHAKE,
   SHARE_FETCH,
 } from '../../../protocol/schema/api-keys.ts';
-import { brokerAt, brokerCount } from '../../entities/brokers.ts';
+import { connectionsOf } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
+import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
 import { reportableErrors } from '../../inference/requests/triage.ts';
-import { elapsed } from '../../instants.ts';
-import { preparingApis } from '../../model/life-cycle.ts';
+import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import type { Member } from '../../model/members.ts';
+import { preparingApis } from '../../model/life-cycle.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 import { repeats } from './work-lines.ts';
@@ -45,19 +44,8 @@ const withUnansweredWork = derived(
     new Set(connections.unanswered.all().flatMap(({ origin }) => (preparingApis.has(origin.apiKey) ? [] : origin.client))),
 );
 
-/**
- * Whether the capture shows clients' traffic to all brokers. A capture taken at one broker lacks the traffic to the others. A capture with
- * a single client host was probably taken on that host.
- */
-const wouldShowAllBrokers = derived((cluster) => {
-  const hosts = new Set(Array.from(cluster.profiles.all(), ({ client }) => client.host));
-  if (hosts.size === 1 && ![...hosts].some(isLoopback)) return true;
-  const responding = new Set(Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server)));
-  return responding.size >= brokerCount(cluster);
-});
-
 export function progressLines(cluster: Cluster, facts: ClientFacts): Line[] {
-  return [errorLine(cluster, facts), lastStepLine(cluster, facts), lifecycleLine(cluster, facts)].filter((each) => each !== null);
+  return [errorLine(cluster, facts), lastStepLine(cluster, facts), lifeCycleLine(cluster, facts)].filter((each) => each !== null);
 }
 
 function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
@@ -75,67 +63,69 @@ function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
 
 /** For a client that neither produced nor fetched: the last step that it reached. */
 function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFacts): Line | null {
-  const { requests, runs, client } = profile;
+  const { requests, lifeCycle, client } = profile;
   const isWorking = [PRODUCE, FETCH, SHARE_FETCH].some((apiKey) => requests.has(apiKey));
   if (isWorking || profile.sharesConnections || client.nodeId !== null) return null;
-  if (runs.end === null && !(elapsed(runs.first.first, cluster.capture.end) > NEXT_STEP_MILLIS)) return null;
+  if (lifeCycle.end === null && !(elapsed(lifeCycle.first.first, cluster.capture.end) > NEXT_STEP_MILLIS)) return null;
   const stopped = (text: Message) => line(text, 'stopped-early');
   const isConsumer = profile.settings.has('max.poll.interval.ms');
   if (isConsumer && members.length > 0 && members.every(({ assignment }) => assignment?.partitions === 0))
     return stopped(message`Joined its group, but was assigned no partition`);
-  if (runs.wasRunning || !wouldShowAllBrokers(cluster)) return null;
+  if (lifeCycle.wasRunning || !wouldShowAllBrokers(cluster)) return null;
   if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but the capture shows no successful join`);
   const synced = stages.includes('sync') ? ' and got its assignment' : '';
   if (isConsumer) return stopped(message`Joined its group${synced}, but the capture shows no Fetch from it`);
   if (withUnansweredWork(cluster).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
-  const where = runs.connections > 2 ? message` (on ${say.counted(runs.connections, 'connection')})` : [];
+  const where = lifeCycle.connections > 2 ? message` (on ${say.counted(lifeCycle.connections, 'connection')})` : [];
   return stopped(message`Got as far as ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
 }
 
-function lifecycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
-  const { runs, client } = facts.profile;
-  const restarts = runs.starts - (runs.wasRunning ? 0 : 1);
-  const started = runs.wasRunning ? message`started again ${say.times(restarts)}` : message`started ${say.times(runs.starts)}`;
-  const joins = facts.members.filter(({ isNew }) => isNew).length;
-  const ending = endingOf(cluster, facts);
+function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
+  const { profile, members, departures, writes, reads } = facts;
+  const { starts, restarts, wasRunning, end } = profile.lifeCycle;
+  const started = wasRunning ? message`started again ${say.times(restarts)}` : message`started ${say.times(starts)}`;
+  const joins = members.filter(({ isNew }) => isNew).length;
+  const endsWithoutLeaving = end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
+  const earlier = departures.length - Number(endsWithoutLeaving);
+  const ending = endingOf(cluster, facts, endsWithoutLeaving);
   const clauses = say.joined(
     '; ',
     restarts > 0 && started,
-    joins > Math.max(1, runs.starts) && message`joined as a new member ${say.times(joins)}`,
+    joins > Math.max(1, starts) && message`joined as a new member ${say.times(joins)}`,
+    earlier > 0 && message`disconnected ${say.times(earlier)} without leaving its group`,
     ending?.text,
   );
   if (clauses.length === 0) return null;
   // Restarts and closes are unusual only for applications. They are normal for tools and scripts, and brokers don't count either.
-  const isApplication = client.nodeId === null && facts.writes.length + facts.reads.length + facts.members.length > 0;
-  return line(clauses, ...(isApplication ? [restarts > 0 && ('restarted' as const), ...(ending?.traits ?? [])] : []));
+  if (profile.client.nodeId !== null || writes.length + reads.length + members.length === 0) return line(clauses);
+  // Kafka Streams stays in its group on purpose, so that a restart moves no tasks (`internal.leave.group.on.close`).
+  const isStreams = profile.settings.get('partition.assignment.strategy')?.includes('stream') === true;
+  const isUnusualDeparture = departures.length > 0 && !isStreams;
+  const endingTraits = endsWithoutLeaving && isUnusualDeparture ? [] : (ending?.traits ?? []);
+  return line(clauses, restarts > 0 && 'restarted', isUnusualDeparture && 'closed-without-leaving', ...endingTraits);
 }
 
-function endingOf(cluster: Cluster, { profile, members }: ClientFacts): Line | null {
-  const { runs, latestDelivery } = profile;
-  const { end, latest } = runs;
+function endingOf(cluster: Cluster, { profile, members }: ClientFacts, isWithoutLeaving: boolean): Line | null {
+  const { client, lifeCycle, latestDelivery } = profile;
+  const { end, latest } = lifeCycle;
   const until = capturedUntil(cluster, latest.server);
   if (end === null) {
     const silence = elapsed(latest.last, until);
     if (!(silence > SILENCE_MILLIS && wouldShowClosing(cluster) && wouldShow(cluster, latest, latest.last, until))) return null;
     return line(message`sent nothing in the last ${say.duration(silence)} of the capture`, 'silent');
   }
-  const connections = runs.connections === 1 ? 'its connection' : 'its connections';
   const rest = elapsed(end.at, until);
   const when: Message = rest >= 1000 ? message` ${say.duration(rest)} before the capture ended` : [];
-  if (end.by === 'server') return line(message`the broker closed its ${runs.connections === 1 ? '' : 'last '}connection${when}`, 'ended');
-  const member = members.at(-1);
-  if (member?.end?.how === 'left') return line(message`left its group and closed ${connections}${when}`, 'ended');
-  if (member === undefined || !wouldShowLeaving(cluster, member)) return line(message`closed ${connections}${when}`, 'ended');
+  const last = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
+  if (connectionsOf(cluster, client).some(({ outcome, ended }) => outcome === 'reset-by-network' && ended && !isAfter(end.at, ended)))
+    return line(message`something in between reset ${last}${when}`, 'ended');
+  if (end.by === 'server') return line(message`the broker closed ${last}${when}`, 'ended');
+  const all = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
+  if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${all}${when}`, 'ended');
+  if (!isWithoutLeaving) return line(message`closed ${all}${when}`, 'ended');
   const sinceRecords = elapsed(latestDelivery?.last ?? null, end.at);
   const isRightAfter = sinceRecords >= 0 && sinceRecords < RIGHT_AFTER_MILLIS;
   const moment = isRightAfter ? message` ${say.duration(sinceRecords)} after it last got records` : when;
-  // Kafka Streams stays in its group on purpose, so that a restart moves no tasks (`internal.leave.group.on.close`).
-  const isStreams = profile.settings.get('partition.assignment.strategy')?.includes('stream');
-  return line(message`closed ${connections}${moment}, without leaving its group`, isStreams ? 'ended' : 'closed-without-leaving');
-}
-
-/** Whether a missing LeaveGroup is meaningful. It isn't for a static member, which stays in its group on purpose (KIP-345). */
-function wouldShowLeaving(cluster: Cluster, { end, instanceId, hasLostCoordinator, latest }: Member): boolean {
-  return end === null && instanceId === null && !hasLostCoordinator && wouldShow(cluster, latest, latest.last, null);
+  return line(message`closed ${all}${moment}, without leaving its group`, 'ended');
 }

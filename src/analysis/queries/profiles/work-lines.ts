@@ -90,10 +90,10 @@ function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRe
     const refusals = most.refused > 0 && message`${say.number(most.refused)} of them refused`;
     return line(say.joined(', ', say.counted(most.sent, 'commit'), refusals));
   }
-  const { firstDelivery, runs } = profile;
+  const { firstDelivery, lifeCycle } = profile;
   if (firstDelivery === null || !reads.some(({ flow, commits }) => flow.records > 0 && commits !== null)) return null;
   const own = members.filter(({ groupId }) => groupId === reads[0].group);
-  const hasEnded = runs.end !== null || runs.starts > 1 || own.some(({ end }) => end?.how === 'left');
+  const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || own.some(({ end }) => end?.how === 'left');
   if (hasEnded && own.every(({ isNew }) => isNew)) return line(plain('never committed'), 'no-commit');
   const millis = Math.max(0, ...own.slice(-1).map(({ latest }) => elapsed(firstDelivery.last, latest.last)));
   if (!(millis > 0)) return null;

@@ -45,7 +45,7 @@ const workingHosts = derived((cluster) => new Set(flowsOf(cluster).map(({ origin
 function refusedConnections(cluster: Cluster): Connection[] {
   return tcpConnections(cluster).filter(
     (each) =>
-      each.answer === 'refused' &&
+      each.outcome === 'refused' &&
       isForKafka(cluster, each.server) &&
       !acceptsAtOtherLocalhost(cluster, each.server) &&
       !outageConnections(cluster).has(each),

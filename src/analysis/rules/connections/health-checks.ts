@@ -17,8 +17,12 @@ export const healthChecks: Rule = {
   },
   find(cluster) {
     const empty = tcpConnections(cluster).filter(
-      ({ answer, attempts, clientBytes, serverBytes, endedBy, server }) =>
-        answer === 'accepted' && attempts > 0 && clientBytes + serverBytes === 0 && endedBy === 'client' && isForKafka(cluster, server),
+      ({ answer, attempts, clientBytes, serverBytes, outcome, server }) =>
+        answer === 'accepted' &&
+        attempts > 0 &&
+        clientBytes + serverBytes === 0 &&
+        outcome === 'closed-by-client' &&
+        isForKafka(cluster, server),
     );
     const repeated = grouped(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
     return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, { length }) => ({

@@ -81,6 +81,7 @@ function controllers(cluster: Cluster): Finding[] {
  * capture ends first.
  */
 function hasGivenUp(cluster: Cluster, origin: Origin): boolean {
-  const hasLeft = connectionOf(cluster, origin)?.endedBy === 'client' || elapsed(origin.last, cluster.capture.end) > TIMEOUT_MILLIS;
+  const hasLeft =
+    connectionOf(cluster, origin)?.outcome === 'closed-by-client' || elapsed(origin.last, cluster.capture.end) > TIMEOUT_MILLIS;
   return hasLeft && elapsed(origin.first, origin.last) < TIMEOUT_MILLIS;
 }

@@ -29,7 +29,7 @@ export const responseTooLarge: Rule = {
         const connection = connectionOf(cluster, origin);
         // The close must follow the response: franz-go cancels a fetch by closing the connection, and the later response then gets a reset.
         const millis = elapsed(at, connection?.ended ?? null);
-        return connection?.endedBy === 'client' && millis >= 0 && millis < CLOSE_MILLIS;
+        return connection?.outcome === 'closed-by-client' && millis >= 0 && millis < CLOSE_MILLIS;
       });
     for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
       const [{ origin, bytes, maxBytes }] = group;

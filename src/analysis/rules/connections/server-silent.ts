@@ -1,7 +1,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
-import { isForKafka, isSynUnanswered, tcpConnections } from '../../entities/connections.ts';
+import { isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
@@ -20,7 +20,7 @@ export const serverSilent: Rule = {
   causedBy: ['never-acknowledged'],
   find(cluster) {
     const ignored = tcpConnections(cluster).filter(
-      (each) => isSynUnanswered(each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
+      (each) => each.outcome === 'unanswered' && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
     );
     return perServer(cluster, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const [{ server: silent }] = group;

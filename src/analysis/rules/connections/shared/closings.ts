@@ -65,7 +65,7 @@ export const closings = derived((cluster): Closing[] => {
     const connection = connectionOf(cluster, origin);
     const afterMillis = elapsed(origin.first, connection?.ended ?? null);
     if (request.isUnsupported) return [{ ...request, why: 'version', afterMillis }];
-    if (connection?.endedBy !== 'server' || isPassedOnByProxy(cluster, origin, connection)) return [];
+    if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(cluster, origin, connection)) return [];
     if (outageConnections(cluster).has(connection)) return [];
     if (afterMillis >= STALL_MILLIS && faultBehind(cluster, origin, connection.ended, afterMillis) !== null) return [];
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];

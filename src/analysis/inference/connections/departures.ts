@@ -1,0 +1,42 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { type Connection, connectionOf } from '../../entities/connections.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { lacksPackets } from '../coverage.ts';
+
+/** The time that a closing client may take from its first close to its LeaveGroup. */
+const SHUTDOWN_MILLIS = 2000;
+
+/** A member that went away without leaving its group, which keeps its partitions until its session times out. */
+export interface Departure {
+  readonly member: Member;
+  /** The connection of the member's last request, which the client closed. */
+  readonly connection: Connection;
+  readonly at: PacketPosition;
+}
+
+/** The members that closed their connection without leaving, if the capture would have shown them leave. */
+export const departuresWithoutLeaving = derived((cluster) =>
+  Array.from(cluster.groups.members()).flatMap((member): Departure | [] => {
+    const connection = isExpectedToLeave(member) ? connectionOf(cluster, member.latest) : undefined;
+    if (connection?.outcome !== 'closed-by-client' || connection.ended === null) return [];
+    return wouldShowLeaving(cluster, member, connection.ended) ? { member, connection, at: connection.ended } : [];
+  }),
+);
+
+/** A static member stays in its group on purpose (KIP-345), and a member without a coordinator can't leave. */
+function isExpectedToLeave({ end, generation, instanceId, hasLostCoordinator }: Member): boolean {
+  return end === null && generation > 0 && instanceId === null && !hasLostCoordinator;
+}
+
+function wouldShowLeaving(cluster: Cluster, { latest }: Member, closedAt: PacketPosition): boolean {
+  const lifeCycle = cluster.profiles.of(latest.client)?.lifeCycle;
+  if (lifeCycle === undefined) return false;
+  const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
+  if (mayHaveLeftAfter !== null && !isAfter(latest.first, mayHaveLeftAfter)) return false;
+  if (lastDisconnect !== null && isAfter(lastDisconnect, latest.first)) return true;
+  // The client still has other connections. If it gave up waiting for a response, it may have moved to a coordinator that isn't captured.
+  const isAnswered = latest.last !== latest.first;
+  return isAnswered && !lacksPackets(cluster) && elapsed(closedAt, cluster.capture.end) >= SHUTDOWN_MILLIS;
+}

@@ -1,0 +1,34 @@
+import type { Cluster } from '../model/cluster.ts';
+import type { ProfiledConnection } from '../model/profiles.ts';
+import type { ReadExchange, Reader } from './reader.ts';
+
+/** When each client connects, sends requests and disconnects. This reader creates the profiles, which `profileDetails` fills in. */
+export const lifeCycles = {
+  every(exchange, cluster) {
+    const { origin, session } = exchange;
+    const connection = session.profiled.get(origin.client) ?? addConnection(exchange, cluster);
+    connection?.profile.lifeCycle.requested(origin);
+  },
+
+  LeaveGroup({ origin, request, response, session }) {
+    if (request === null || response?.errorCode) session.profiled.get(origin.client)?.profile.lifeCycle.mayHaveLeft();
+  },
+
+  gap({ profiled }) {
+    for (const { profile } of profiled.values()) profile.lifeCycle.mayHaveLeft();
+  },
+
+  closed(_connection, closing, { profiled }) {
+    for (const { profile } of profiled.values()) profile.lifeCycle.closed(closing);
+  },
+} satisfies Reader;
+
+/** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
+function addConnection({ origin, session }: ReadExchange, cluster: Cluster): ProfiledConnection | null {
+  const connection = cluster.profiles.connected(origin, session.connection);
+  if (connection === null) return null;
+  const [earlier] = session.profiled.values();
+  if (earlier !== undefined) earlier.profile.sharesConnections = true;
+  session.profiled.set(origin.client, connection);
+  return connection;
+}
