@@ -2,8 +2,8 @@ import test from 'ava';
 import { summary, type TraceSettings, trace } from '../../../src/index.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { changed, connectionOnPort, heartbeat, join, leaders, leave, range, sync } from '../group-lab.ts';
-import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
+import { changed, connectionOnPort, epoch, heartbeat, join, leaders, leave, range, sync } from '../group-lab.ts';
+import { captureOf, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, commit, fetch, legacyMessage, produce } from '../traffic-lab.ts';
 
 const [GZIP, LZ4] = [1, 3];
@@ -95,7 +95,7 @@ scenes('offsets', /(?<=^OffsetFetch.*→ ).*/, [
 const member = closing(0, sync(2, 'member-1', [0]));
 
 // biome-ignore format: a table
-scenes('leaving', /without LeaveGroup/, [
+scenes('leaving', /without (LeaveGroup|leaving its group)/, [
   ['a member only closes', [member, bystander], 'without LeaveGroup'],
   ['it left on another connection before', [{ ...member, closedAt: 4 }, closing(1, leave(3)), bystander]],
   ['it leaves on another connection afterwards', [member, closing(1, leave(3)), bystander]],
@@ -105,6 +105,32 @@ scenes('leaving', /without LeaveGroup/, [
   ['it is static', [closing(0, changed(heartbeat(2), { groupInstanceId: 'pod-0' })), bystander]],
   ['it was already out of the group', [closing(0, heartbeat(1), heartbeat(2, 'member-1', 25)), bystander]],
   ['the capture ends while it has another connection', [member, connectionOnPort('app', 1, write(1))]],
+  ['its last heartbeat announced a rebalance', [closing(0, heartbeat(1), heartbeat(2, 'member-1', 27)), bystander], 'without LeaveGroup'],
+  ['it had lost its coordinator', [closing(0, heartbeat(1), heartbeat(2, 'member-1', 16)), bystander]],
+  ['its LeaveGroup failed', [closing(0, heartbeat(1), changed(leave(2), {}, { errorCode: 14 })), bystander]],
+  ['it gives up on a silent coordinator, and goes on',
+    [{ ...closing(0, heartbeat(1), { ...heartbeat(2), response: null }), closedAt: 32 }, connectionOnPort('app', 1, write(1)), bystander]],
+  ['a member of the consumer protocol only closes', [closing(0, epoch(1, 0, 1, [0])), bystander], 'without leaving its group'],
+  ['a member of the consumer protocol leaves', [closing(0, epoch(1, 0, 1, [0]), epoch(2, -1, -1)), bystander]],
+]);
+
+const run = (port: number, at: number): ScriptedConnection => ({ ...closing(port, leaders(at, 1), write(at + 0.1)), closedAt: at + 0.2 });
+
+// biome-ignore format: a table
+scenes('restarts', /^(restarted|connected again|opened).*/, [
+  ['a producer starts again', [run(0, 1), run(1, 5)], 'opened a connection', `restarted and ${AGAIN('2nd', '3.8 s')}`, 'opened a connection'],
+  ['it starts again at once, with two connections', [run(0, 1), run(1, 1.3), closing(2, write(1.35))],
+    'opened a connection', `restarted and ${AGAIN('2nd', '100 ms')}`, 'opened 2 connections'],
+  ['it still knows its broker', [run(0, 1), closing(1, write(5))], 'opened a connection', AGAIN('2nd', '3.8 s'), 'opened a connection'],
+]);
+
+// biome-ignore format: a table
+scenes('records', /(?<=^Fetch.*→ ).*/, [
+  ['a Fetch in the middle of a batch gets all of it', [app(fetch(1, { 'a-0': { fetchOffset: 95 } }, { 'a-0': { records: [batch(100)] } }))],
+    '100 records (95 skipped) @95-99'],
+  ['the same offsets in two clusters are other records',
+    [1, 2].map((n) => ({ ...connectionOnPort('app', n, metadata(n, [[1, `10.0.${n}.1`, 9092]], `cluster-${n}`), read(10 * n, 0, 5)), server: `10.0.${n}.1:9092` })),
+    '5 records @0-4', '5 records @0-4'],
 ]);
 
 test('a filter hides no LeaveGroup on another connection', async (t) => {
