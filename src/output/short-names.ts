@@ -1,4 +1,4 @@
-import { Recent } from '../phrases/recent.ts';
+import { Recent } from '../protocol/decode/records/recent.ts';
 import { columnsOf, cutText, fitEnd } from './text.ts';
 
 const LONG_WORD = /[^\s=]{17,}/g;
@@ -8,7 +8,7 @@ const SHORTEST_NAME = 16;
 /** Abbreviates long names so that they stay distinct, without knowing later names in advance. The text must already be escaped. */
 export class ShortNames {
   /** Maps each abbreviation to the name that it was given to. */
-  readonly #owners = new Recent<string>();
+  readonly #owners = Recent.ofBytes<string>();
 
   /**
    * Keeps the start of the name and a longer part of its end, where similar names usually differ. If that abbreviation is taken, shows the

@@ -7,6 +7,7 @@ import { missingReason, reasonText } from '../contract/reasons.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
+import { Recent } from '../protocol/decode/records/recent.ts';
 import { type Bodies, viewOf } from '../protocol/decode/views.ts';
 import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../protocol/schema/api-keys.ts';
 import { codeName } from '../protocol/schema/enums.ts';
@@ -17,7 +18,6 @@ import { errorsPhrase, fieldsText } from './fields.ts';
 import { groupPhrases } from './groups.ts';
 import { metadataPhrases } from './metadata.ts';
 import { offsetPhrases } from './offsets.ts';
-import { Recent } from './recent.ts';
 import { type Peer, Repeats } from './repeats.ts';
 import { sessionPhrases } from './sessions.ts';
 import { type Outlines, type Transfer, transferOf } from './transfer.ts';
@@ -41,8 +41,9 @@ export class Describer {
   readonly #showSecrets: boolean;
   readonly #peers = new WeakMap<KafkaConnection, Peer>();
   readonly #repeats = new Repeats();
-  readonly #topicStates = new Recent<TopicState>(1);
-  readonly #writtenKeys = new Recent<true>();
+  /** The topic states of a large cluster need the whole memory limit. */
+  readonly #topicStates = Recent.ofBytes<TopicState>(1);
+  readonly #writtenKeys = Recent.ofBytes<true>();
 
   constructor({ showSecrets = false, show }: DescriberOptions = {}) {
     this.#say = new NameFormatter(show);

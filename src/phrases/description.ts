@@ -1,7 +1,7 @@
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
+import type { Recent } from '../protocol/decode/records/recent.ts';
 import type { Bodies } from '../protocol/decode/views.ts';
-import type { Recent } from './recent.ts';
 import { joined, type NameFormatter } from './words.ts';
 
 /** A request or a response in a few words. The text may contain bytes from the wire, so it must be escaped when it is printed. */
@@ -54,9 +54,9 @@ export interface Context {
   readonly showSecrets: boolean;
   /** A key for the client. */
   readonly client: string;
-  readonly topicStates: Recent<TopicState>;
+  readonly topicStates: Recent<string, TopicState>;
   /** The config keys that earlier requests wrote. */
-  readonly writtenKeys: Recent<true>;
+  readonly writtenKeys: Recent<string, true>;
 }
 
 /** A phrase function for each message name. Each is called only for bodies that were fully decoded. */

@@ -1,8 +1,8 @@
 import { isLater, type PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import { Recent } from '../protocol/decode/records/recent.ts';
 import { Resends } from '../protocol/decode/records/resends.ts';
 import { FETCH } from '../protocol/schema/api-keys.ts';
-import { Recent } from './recent.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
 
 /** The client's side of a connection. */
@@ -28,8 +28,8 @@ const PEER_BYTES = 300;
 
 /** Detects records that are fetched or produced again, and commits that move an offset backwards. */
 export class Repeats {
-  readonly #delivered = new Recent<Delivered>();
-  readonly #commits = new Recent<number>();
+  readonly #delivered = Recent.ofBytes<Delivered>();
+  readonly #commits = Recent.ofBytes<number>();
   readonly #resends = new Resends();
 
   /** Sets a transfer's `mark` or `overlap`. Must get each exchange exactly once, in order. */

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { MAX_REMEMBERED_BYTES } from '../../src/limits.ts';
-import { Recent } from '../../src/phrases/recent.ts';
+import { Recent } from '../../src/protocol/decode/records/recent.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { epoch, join, leaders, leave, listOffsets, offsetFetch, sync } from '../analysis/group-lab.ts';
@@ -68,7 +68,7 @@ const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
   ['ElectLeaders a-[0,1], electionType=UNCLEAN',
     anyExchange('ElectLeaders', 2, { electionType: 1, topicPartitions: [{ topic: 'a', partitions: [0, 1] }] })],
   ['orders-0 @5 → 5 records @5-9 1', read(0, 0, 5), read(5, 5, 5)],
-  ['orders-0 @3 → 2 records @3-4, fetched again', read(0, 0, 5), read(3, 0, 5)],
+  ['orders-0 @3 → 5 records (3 skipped) @3-4, fetched again', read(0, 0, 5), read(3, 0, 5)],
   ['orders-0 @3 → 5 records @3-7, 2 of 5 fetched again', read(0, 0, 5), read(3, 3, 5)],
   ['orders-0 @0 → 5 records @0-4 1', read(50, 50, 5), read(0, 0, 5)],
   ['committed, a-0 goes back from @9 to @2', ...[9, 2].map((committedOffset) => commit(0, 'g', { 'a-0': { committedOffset } }))],
@@ -131,7 +131,7 @@ for (const [elements, errorCode] of [
 }
 
 test('what is remembered stays within MAX_REMEMBERED_BYTES', (t) => {
-  const recent = new Recent<number>(1);
+  const recent = Recent.ofBytes<number>(1);
   for (let index = 0; index < 11; index++) recent.set(`${index}`, index, MAX_REMEMBERED_BYTES / 10);
   t.deepEqual([recent.get('0'), recent.get('6')], [undefined, 6]);
 });

@@ -9,12 +9,12 @@ import { many } from '../../base/text/quantities.ts';
 import { MAX_CLIENTS, MAX_TRACE_BYTES } from '../../limits.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
 import { phraseText } from '../../phrases/description.ts';
-import { Recent } from '../../phrases/recent.ts';
 import type { Outlines } from '../../phrases/transfer.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
+import { Recent } from '../../protocol/decode/records/recent.ts';
 import { isAfter } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
@@ -70,7 +70,7 @@ export class Tracer {
   stoppedAt: PacketPosition | null = null;
   readonly #describer: Describer;
   readonly #tracedConnections = new WeakMap<KafkaConnection, TracedConnection>();
-  readonly #states = new Recent<string>();
+  readonly #states = Recent.ofBytes<string>();
   readonly #byClient: PerCluster<Client, TracedClient>;
   /** The step of each reconnect that may yet turn out to be a restart; null for the other reconnects that have been traced. */
   readonly #reconnectSteps = new WeakMap<Reconnect, Step | null>();
