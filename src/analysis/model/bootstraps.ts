@@ -1,6 +1,6 @@
 import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { BoundedMap, type Limits, Store, textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { Lookups } from './lookups.ts';
 import type { Server } from './server.ts';
@@ -21,6 +21,12 @@ export interface Bootstrap {
   /** The number of its Metadata requests for topics that exist. */
   requests: number;
   last: PacketPosition;
+}
+
+/** An address that one Metadata response advertises for several brokers. */
+interface SharedAddress {
+  readonly nodeIds: readonly number[];
+  readonly origin: Origin;
 }
 
 /** The broker ids or cluster ids that were seen for one server or client. */
@@ -49,29 +55,17 @@ export class Identities<Key> extends BoundedMap<Key, SeenIds> {
 }
 
 /** How clients find their brokers. */
-export class Bootstraps {
-  readonly unfinished: BoundedMap<Client, Bootstrap>;
+export class Bootstraps extends Store {
+  readonly unfinished = this.map<Client, Bootstrap>(
+    'bootstraps',
+    MAX_SUMMARY_ROWS,
+    ({ origin, advertised }) => originText(origin) + textLength(...advertised.map(({ address }) => address)),
+  );
   /** Servers to which a client on another host sent more than bootstrap requests. */
-  readonly reached: BoundedMap<Server, true>;
-  /** Addresses that one Metadata response advertises for several brokers. */
-  readonly sharedAddresses: BoundedMap<string, { readonly nodeIds: readonly number[]; readonly origin: Origin }>;
-  readonly lookups: Lookups;
-  readonly brokersAt: Identities<Server>;
-  readonly clustersAt: Identities<Server>;
-  readonly clustersOf: Identities<Client>;
-
-  constructor(limits: Limits) {
-    this.unfinished = new BoundedMap(
-      limits,
-      'bootstraps',
-      MAX_SUMMARY_ROWS,
-      ({ origin, advertised }) => originText(origin) + textLength(...advertised.map(({ address }) => address)),
-    );
-    this.reached = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
-    this.sharedAddresses = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
-    this.lookups = new Lookups(limits);
-    this.brokersAt = new Identities(limits);
-    this.clustersAt = new Identities(limits);
-    this.clustersOf = new Identities(limits);
-  }
+  readonly reached = this.map<Server, true>('servers', MAX_BROKER_ADDRESSES);
+  readonly sharedAddresses = this.map<string, SharedAddress>('listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
+  readonly lookups = new Lookups(this.limits);
+  readonly brokersAt = new Identities<Server>(this.limits);
+  readonly clustersAt = new Identities<Server>(this.limits);
+  readonly clustersOf = new Identities<Client>(this.limits);
 }

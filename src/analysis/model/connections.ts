@@ -7,7 +7,7 @@ import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts'
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import type { SecretField } from '../../protocol/decode/secret-fields.ts';
 import { isAfter } from '../instants.ts';
-import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { Holes } from './holes.ts';
 
@@ -80,8 +80,18 @@ export interface Exposure extends SecretField {
   readonly sender: { readonly principal: string | null };
 }
 
+/** A request whose response came after that of a later request. */
+interface Overtaken {
+  readonly origin: Origin;
+  readonly correlationId: number;
+}
+
+type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition };
+
+const textOf = ({ origin }: { readonly origin: Origin }) => originText(origin);
+
 /** What happened on connections, besides the contents of messages. */
-export class Connections {
+export class Connections extends Store {
   watched: WatchedConnections = {
     facts: () => [],
     paths: () => [],
@@ -93,36 +103,22 @@ export class Connections {
   };
   /** Kafka connections that began before the capture. */
   withoutBeginning = 0;
-  readonly holes: Holes;
+  readonly holes = new Holes(this.limits);
   /** The first and the latest request in each capture, by its index. */
   readonly captureSpans: { first: PacketPosition; last: PacketPosition }[] = [];
-  readonly unanswered: BoundedList<Unanswered>;
-  readonly late: BoundedList<LateResponse>;
-  /** Requests whose response came after that of a later request. */
-  readonly overtaken: BoundedList<{ readonly origin: Origin; readonly correlationId: number }>;
+  readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_SUMMARY_ROWS, textOf);
+  readonly late = this.list<LateResponse>('late responses', MAX_SUMMARY_ROWS, textOf);
+  readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
-  readonly closeTriggers: BoundedMap<number, CloseTrigger>;
-  readonly foreign: BoundedList<Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition }>;
+  readonly closeTriggers = this.map<number, CloseTrigger>(
+    'last requests of connections',
+    MAX_SUMMARY_ROWS,
+    (each) => textOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
+  );
+  readonly foreign = this.list<ForeignConnection>('connections that are not Kafka', MAX_SUMMARY_ROWS);
   /** TLS connections, grouped by listener and by the outcome of their handshakes: see {@link tlsKey}. */
-  readonly tls: BoundedMap<string, TlsGroup>;
-  readonly exposures: BoundedList<Exposure>;
-
-  constructor(limits: Limits) {
-    const textOf = ({ origin }: { readonly origin: Origin }) => originText(origin);
-    this.holes = new Holes(limits);
-    this.unanswered = new BoundedList<Unanswered>(limits, 'unanswered requests', MAX_SUMMARY_ROWS, textOf);
-    this.late = new BoundedList<LateResponse>(limits, 'late responses', MAX_SUMMARY_ROWS, textOf);
-    this.overtaken = new BoundedList(limits, 'responses out of order', MAX_SUMMARY_ROWS, (each) => textOf(each));
-    this.closeTriggers = new BoundedMap(
-      limits,
-      'last requests of connections',
-      MAX_SUMMARY_ROWS,
-      (each) => textOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
-    );
-    this.foreign = new BoundedList(limits, 'connections that are not Kafka', MAX_SUMMARY_ROWS);
-    this.tls = new BoundedMap(limits, 'TLS listeners', MAX_SUMMARY_ROWS);
-    this.exposures = new BoundedList(limits, 'exposed secrets', MAX_SUMMARY_ROWS, ({ key, client }) => textLength(key, client.id));
-  }
+  readonly tls = this.map<string, TlsGroup>('TLS listeners', MAX_SUMMARY_ROWS);
+  readonly exposures = this.list<Exposure>('exposed secrets', MAX_SUMMARY_ROWS, ({ key, client }) => textLength(key, client.id));
 
   tlsEnded(facts: TlsFacts): void {
     const alike = this.tls.ensure(tlsKey(facts), () => ({ facts, connections: 0, decrypted: 0, last: facts.first, hasOtherHosts: false }));
