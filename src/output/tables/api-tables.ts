@@ -4,6 +4,9 @@ import { edgeBytes, lossTexts } from '../losses.ts';
 import { safeText } from '../safe-text.ts';
 import type { Cells } from './cells.ts';
 import type { Cell, Table } from './table.ts';
+import { type ColumnOf, tableOf } from './table-of.ts';
+
+const EXTRA_NUMBER = { isNumber: true, isExtra: true };
 
 /** The heading of `summary`: what was read, and what was lost or not decrypted. */
 export function captureTexts(row: CaptureRow, cells: Cells): Cell[] {
@@ -38,40 +41,38 @@ export function unseenTexts({ connections, lost }: CaptureRow): string[] {
 
 /** DescribeConfigs requests by client. */
 export function clientTable(rows: readonly ClientRow[], cells: Cells): Table {
-  return {
-    title: 'DescribeConfigs by client',
-    columns: [
-      { heading: 'client' },
-      { heading: 'software' },
-      { heading: 'principal', isExtra: true },
-      { heading: 'address', isExtra: true },
-      { heading: 'requests', isNumber: true },
-      { heading: 'per min', isNumber: true },
-      { heading: 'received', isNumber: true },
-      { heading: 'resources/request', isNumber: true, isExtra: true },
-      { heading: 'all keys', isNumber: true, isExtra: true },
-      { heading: 'versions', isExtra: true },
-      { heading: '' },
-    ],
-    footers: cells.listFirst(rows),
-    rows: rows.map((row) => [
-      cells.orUnknown(row.clientId),
-      cells.muted(row.software?.map(({ name, version }) => `${name.replace(/^apache-kafka-/, '')} ${version}`).join(', ') ?? '-'),
-      cells.plain(row.principals.map((principal) => principal?.replace(/^User:/, '') ?? '?').join(', ')),
-      cells.muted(row.addresses.join(', ')),
-      cells.plain(countText(row.requests)),
-      cells.plain(rateText(row)),
-      cells.muted(bytesText(row.responseBytes)),
-      cells.muted(row.resourcesPerRequest ?? '-'),
-      cells.muted(row.allKeysShare === null ? '-' : `${Math.round(row.allKeysShare * 100)} %`),
-      cells.muted(
-        Object.keys(row.versions)
-          .map((version) => `v${version}`)
-          .join(' '),
-      ),
-      row.storm ? cells.bad('STORM') : cells.muted(''),
-    ]),
-  };
+  const columns: ColumnOf<ClientRow>[] = [
+    { heading: 'client', cell: (row) => cells.orUnknown(row.clientId) },
+    { heading: 'software', cell: (row) => cells.muted(softwareText(row)) },
+    { heading: 'principal', isExtra: true, cell: (row) => cells.plain(usersText(row)) },
+    { heading: 'address', isExtra: true, cell: (row) => cells.muted(row.addresses.join(', ')) },
+    { heading: 'requests', isNumber: true, cell: (row) => cells.plain(countText(row.requests)) },
+    { heading: 'per min', isNumber: true, cell: (row) => cells.plain(rateText(row)) },
+    { heading: 'received', isNumber: true, cell: (row) => cells.muted(bytesText(row.responseBytes)) },
+    { heading: 'resources/request', ...EXTRA_NUMBER, cell: (row) => cells.muted(row.resourcesPerRequest ?? '-') },
+    { heading: 'all keys', ...EXTRA_NUMBER, cell: (row) => cells.muted(percentText(row.allKeysShare)) },
+    { heading: 'versions', isExtra: true, cell: (row) => cells.muted(versionsText(row)) },
+    { heading: '', cell: (row) => (row.storm ? cells.bad('STORM') : cells.muted('')) },
+  ];
+  return { ...tableOf('DescribeConfigs by client', rows, columns, cells), prose: false, footers: cells.listFirst(rows) };
+}
+
+function softwareText({ software }: ClientRow): string {
+  return software?.map(({ name, version }) => `${name.replace(/^apache-kafka-/, '')} ${version}`).join(', ') ?? '-';
+}
+
+function usersText({ principals }: ClientRow): string {
+  return principals.map((principal) => principal?.replace(/^User:/, '') ?? '?').join(', ');
+}
+
+function percentText(share: number | null): string {
+  return share === null ? '-' : `${Math.round(share * 100)} %`;
+}
+
+function versionsText({ versions }: ClientRow): string {
+  return Object.keys(versions)
+    .map((version) => `v${version}`)
+    .join(' ');
 }
 
 /** Requests per minute. Not shown for less than a minute, where the rate would exceed the number of requests actually sent. */
@@ -83,39 +84,25 @@ function rateText({ requests, requestsPerMinute }: ClientRow): string {
 export function apiTable(rows: readonly ApiRow[], cells: Cells): Table {
   const frequent = [...rows].sort((one, other) => other.requests - one.requests);
   const time = (latency: Percentiles | null, which: keyof Percentiles) => cells.muted(latency === null ? '-' : millisText(latency[which]));
-  return {
-    title: 'Requests and latency',
-    columns: [
-      { heading: 'API' },
-      { heading: 'requests', isNumber: true },
-      { heading: 'no response', isNumber: true },
-      { heading: 'errors', isNumber: true },
-      { heading: 'p50', isNumber: true },
-      { heading: 'p95', isNumber: true },
-      { heading: 'p99', isNumber: true, isExtra: true },
-      { heading: 'max', isNumber: true, isExtra: true },
-      { heading: 'broker p50', isNumber: true, isExtra: true },
-      { heading: 'sent', isNumber: true, isExtra: true },
-      { heading: 'received', isNumber: true, isExtra: true },
-    ],
-    footers: cells.listFirst(frequent),
-    rows: frequent.map((row) => [
-      cells.plain(row.apiName),
-      cells.plain(countText(row.requests)),
-      // Not marked as bad: it includes acks=0, and requests in flight when the capture ended.
-      cells.muted(countText(row.requests - row.answered)),
-      row.errors === null ? cells.muted('') : countCell(row.errors - (row.routineErrors ?? 0), cells),
-      time(row.latencyMs, 'p50'),
-      time(row.latencyMs, 'p95'),
-      time(row.latencyMs, 'p99'),
-      time(row.latencyMs, 'max'),
-      time(row.atBrokerMs, 'p50'),
-      cells.muted(bytesText(row.requestBytes)),
-      cells.muted(bytesText(row.responseBytes)),
-    ]),
-  };
+  const columns: ColumnOf<ApiRow>[] = [
+    { heading: 'API', cell: (row) => cells.plain(row.apiName) },
+    { heading: 'requests', isNumber: true, cell: (row) => cells.plain(countText(row.requests)) },
+    // Not marked as bad: it includes acks=0, and requests in flight when the capture ended.
+    { heading: 'no response', isNumber: true, cell: (row) => cells.muted(countText(row.requests - row.answered)) },
+    { heading: 'errors', isNumber: true, cell: (row) => errorsCell(row, cells) },
+    { heading: 'p50', isNumber: true, cell: (row) => time(row.latencyMs, 'p50') },
+    { heading: 'p95', isNumber: true, cell: (row) => time(row.latencyMs, 'p95') },
+    { heading: 'p99', ...EXTRA_NUMBER, cell: (row) => time(row.latencyMs, 'p99') },
+    { heading: 'max', ...EXTRA_NUMBER, cell: (row) => time(row.latencyMs, 'max') },
+    { heading: 'broker p50', ...EXTRA_NUMBER, cell: (row) => time(row.atBrokerMs, 'p50') },
+    { heading: 'sent', ...EXTRA_NUMBER, cell: (row) => cells.muted(bytesText(row.requestBytes)) },
+    { heading: 'received', ...EXTRA_NUMBER, cell: (row) => cells.muted(bytesText(row.responseBytes)) },
+  ];
+  return { ...tableOf('Requests and latency', frequent, columns, cells), footers: cells.listFirst(frequent) };
 }
 
-function countCell(count: number, cells: Cells): Cell {
+function errorsCell({ errors, routineErrors }: ApiRow, cells: Cells): Cell {
+  if (errors === null) return cells.muted('');
+  const count = errors - (routineErrors ?? 0);
   return count === 0 ? cells.muted(0) : cells.bad(countText(count));
 }

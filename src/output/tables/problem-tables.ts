@@ -6,38 +6,29 @@ import type { BelowKafka4Row, ExposureRow, NotKafkaRow, RefusalRow, UnsupportedR
 import type { Cells } from './cells.ts';
 import { listText, senderText } from './row-words.ts';
 import type { Cell, Table } from './table.ts';
+import { type ColumnOf, tableOf } from './table-of.ts';
 
 const TIMES = { heading: 'count', isNumber: true };
 const FIRST_PACKET = { heading: 'first packet', isNumber: true };
 
 /** DescribeConfigs errors by client and resource, with the missing ACL or another hint. */
 export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
-  return {
-    title: 'DescribeConfigs errors',
-    columns: [
-      TIMES,
-      { heading: 'client' },
-      { heading: 'resource' },
-      FIRST_PACKET,
-      ...extras('address', 'first', 'last'),
-      { heading: 'error' },
-    ],
-    prose: true,
-    footers: cells.showFirst(rows),
-    rows: rows.map((row) => {
-      const help = row.missingAcl === null ? row.hint : `needs ACL ${row.missingAcl}`;
-      return [
-        timesCell(row.count, cells),
-        cells.plain(senderText({ ...row, client: row.address })),
-        cells.subject(resourceText(row.resourceTypeName, row.resourceName)),
-        cells.packet(row),
-        cells.muted(row.address),
-        cells.clock(row.firstTime),
-        cells.clock(row.lastTime),
-        cells.bad(help === null ? row.errorName : `${row.errorName}: ${help}`),
-      ];
-    }),
-  };
+  const columns: ColumnOf<RefusalRow>[] = [
+    { ...TIMES, cell: (row) => timesCell(row.count, cells) },
+    { heading: 'client', cell: (row) => cells.plain(senderText({ ...row, client: row.address })) },
+    { heading: 'resource', cell: (row) => cells.subject(resourceText(row.resourceTypeName, row.resourceName)) },
+    { ...FIRST_PACKET, cell: (row) => cells.packet(row) },
+    { heading: 'address', isExtra: true, cell: (row) => cells.muted(row.address) },
+    { heading: 'first', isExtra: true, cell: (row) => cells.clock(row.firstTime) },
+    { heading: 'last', isExtra: true, cell: (row) => cells.clock(row.lastTime) },
+    { heading: 'error', cell: (row) => cells.bad(refusalText(row)) },
+  ];
+  return { ...tableOf('DescribeConfigs errors', rows, columns, cells), prose: true, footers: cells.showFirst(rows) };
+}
+
+function refusalText({ errorName, missingAcl, hint }: RefusalRow): string {
+  const help = missingAcl === null ? hint : `needs ACL ${missingAcl}`;
+  return help === null ? errorName : `${errorName}: ${help}`;
 }
 
 /** Requests with an API version that the broker doesn't support. */
@@ -115,10 +106,6 @@ export function exposureTable(rows: readonly ExposureRow[], cells: Cells): Table
       ];
     }),
   };
-}
-
-function extras(...headings: readonly string[]) {
-  return headings.map((heading) => ({ heading, isExtra: true }));
 }
 
 function timesCell(times: number, cells: Cells): Cell {
