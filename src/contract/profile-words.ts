@@ -1,4 +1,5 @@
 import { type ProfileRow, type Trait, traits } from './profile-row.ts';
+import { isJavaClient, isLibrdkafka, profileSettings } from './profile-settings.ts';
 
 // The words for a profile's members, in the terminal and on the page.
 
@@ -32,11 +33,18 @@ export function profileTitle({ clientId, client, unusual }: ProfileRow): string 
   return `${clientId || '(no client id)'} on ${client}${reasons.length > 0 ? `: ${reasons.join(', ')}` : ''}`;
 }
 
-/** `acks=all, enable.idempotence=true` */
-export function settingsText({ configs }: ProfileRow, isShown: (key: string, value: string) => boolean = () => true): string {
-  return Object.entries(configs)
-    .flatMap(([key, value]) => (isShown(key, value) ? `${key}=${value}` : []))
-    .join(', ');
+/**
+ * `acks=all, enable.idempotence=true`, with the keys that the client's library accepts. For a library whose keys we don't know, the text
+ * says that they are the Java client's. The short form omits minor settings and the Java client's defaults.
+ */
+export function settingsText({ configs, software }: ProfileRow, form: 'full' | 'short' = 'full'): string {
+  const usesLibrdkafka = software?.every(isLibrdkafka);
+  const shown = Object.entries(configs).flatMap(([key, value]) => {
+    const { javaDefault, isMinor, librdkafkaKey = key } = profileSettings.get(key) ?? {};
+    return form === 'short' && (isMinor || value === javaDefault) ? [] : `${usesLibrdkafka ? librdkafkaKey : key}=${value}`;
+  });
+  const hasOwnKeys = usesLibrdkafka || software?.every(isJavaClient);
+  return shown.join(', ') + (shown.length === 0 || hasOwnKeys ? '' : ' (as the Java client names them)');
 }
 
 /** `apache-kafka-java 4.1.0` and `User:billing`, as far as they are known. */

@@ -1,4 +1,5 @@
 import type { Software } from '../../contract/profile-row.ts';
+import type { SettingKey } from '../../contract/profile-settings.ts';
 import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { Store, textLength } from './bounded.ts';
@@ -30,7 +31,7 @@ export class Profile {
   software: readonly Software[] = [];
   principals: readonly string[] = [];
   /** The values that its requests had, by the Java client's config key. */
-  readonly settings = new SmallMap<string, readonly (string | number)[]>();
+  readonly settings = new SmallMap<SettingKey, readonly (string | number)[]>();
   /** Counts by API key, in the order of first use. */
   readonly requests = new SmallMap<number, number>();
   /** By server and API key, the version of the latest request that got a response without an error. */
@@ -121,7 +122,7 @@ export class Profiles extends Store {
    * Records a value of a setting. If a numeric setting has too many values, the least and the greatest are always kept: some libraries
    * derive their timeouts from a deadline, so each request has another one.
    */
-  setting(profile: Profile, key: string, value: string | number): void {
+  setting(profile: Profile, key: SettingKey, value: string | number): void {
     const values = profile.settings.get(key) ?? [];
     if (values.includes(value)) return;
     const isOneTooMany = values.length === LISTED_VALUES && typeof value === 'number';

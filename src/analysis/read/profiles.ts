@@ -1,3 +1,4 @@
+import type { SettingKey } from '../../contract/profile-settings.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Profile, ProfiledConnection } from '../model/profiles.ts';
@@ -16,7 +17,7 @@ const ACKS_ALL = -1;
 const WHOLE_WAIT_SHARE = 0.95;
 
 /** Settings by the Java client's config key. A value is null or undefined if the request doesn't have it. */
-type Settings = Readonly<Record<string, string | number | null | undefined>>;
+type Settings = { readonly [Key in SettingKey]?: string | number | null | undefined };
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
 export const profileDetails = {
@@ -115,7 +116,7 @@ function settingsIn<Name extends Api>(settingsOf: (request: NonNullable<ReadExch
 
 function note(cluster: Cluster, profile: Profile, settings: Settings): void {
   for (const [key, value] of Object.entries(settings))
-    if (value !== null && value !== undefined && value !== '') cluster.profiles.setting(profile, key, value);
+    if (value !== null && value !== undefined && value !== '') cluster.profiles.setting(profile, key as SettingKey, value);
 }
 
 function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConnection, cluster: Cluster): void {

@@ -4,23 +4,15 @@ import { exactPattern } from '../../contract/exact-pattern.ts';
 import type { ProfileRow } from '../../contract/profile-row.ts';
 import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../contract/profile-words.ts';
 import type { SummaryRow } from '../../contract/rows.ts';
+import { clauses } from '../../phrases/words.ts';
 import type { Cells } from './cells.ts';
 import type { ProfileSample } from './profile-sample.ts';
 import type { TablePrinter } from './table.ts';
 
 /** Lines available for profiles. With the heading of `summary` above and two commands below, they fit a terminal of 24 lines. */
 const SCREEN_LINES = 13;
-/** Settings that the short form omits, because its other lines already show them or they rarely cause problems. */
-const MINOR_SETTINGS: ReadonlySet<string> = new Set([
-  ...['group.id', 'transactional.id', 'compression.type', 'sasl.mechanism'],
-  ...['fetch.max.bytes', 'max.partition.fetch.bytes'],
-]);
-/** The defaults of `ProducerConfig` and `ConsumerConfig` in Kafka 4, which the short form also omits. */
-const JAVA_DEFAULTS: ReadonlySet<string> = new Set([
-  ...['acks=all', 'enable.idempotence=true', 'transaction.timeout.ms=60000'],
-  ...['fetch.min.bytes=1', 'fetch.max.wait.ms=500', 'isolation.level=read_uncommitted'],
-  ...['session.timeout.ms=45000', 'max.poll.interval.ms=300000', 'partition.assignment.strategy=range,cooperative-sticky'],
-]);
+/** `summary` has rows for at most this many topics, and as many groups. */
+const LARGEST_ROWS = 10;
 
 /** `short` omits minor and default settings. `title` is only the first line. */
 type Form = 'full' | 'short' | 'title';
@@ -28,7 +20,7 @@ type Form = 'full' | 'short' | 'title';
 /** Who a client is, what it did, and its settings. In a pipe it is one line. */
 export function profileBlock(row: ProfileRow, printer: TablePrinter, cells: Cells, form: Form = 'full'): string {
   const span = cells.times.clockRange(row);
-  const settings = settingsText(row, (key, value) => form === 'full' || !(MINOR_SETTINGS.has(key) || JAVA_DEFAULTS.has(`${key}=${value}`)));
+  const settings = settingsText(row, form === 'full' ? form : 'short');
   const label = form === 'full' ? 'Settings' : "Settings that differ from the Java client's defaults";
   const details = [
     cells.muted([span, ...identityTexts(row)].filter(Boolean).join('  ')),
@@ -77,14 +69,18 @@ function blocksThatFit(rows: readonly ProfileRow[], printer: TablePrinter, cells
 
 /** How many requests, topics, groups and network paths were checked for findings. Empty if there were none. */
 export function checkedText(rows: readonly SummaryRow[]): string {
-  const topics = rows.filter((row) => row.type === 'topic');
-  const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
   const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
+  const topics = rows.filter((row) => row.type === 'topic');
   const groups = new Set(rows.flatMap((row) => (row.type === 'group' ? row.group : [])));
-  const counts = { request: requests, topic: topics.length, group: groups.size, 'network path': measuredPaths.length };
-  return Object.entries(counts)
-    .flatMap(([noun, amount]) => (amount > 0 ? many(amount, noun) : []))
-    .join(', ');
+  const mayHaveMore = (type: SummaryRow['type']) => rows.filter((row) => row.type === type).length >= LARGEST_ROWS;
+  const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
+  const counted = (count: number, noun: string, isLowerBound = false) => count > 0 && (isLowerBound ? 'at least ' : '') + many(count, noun);
+  return clauses(
+    counted(requests, 'request'),
+    counted(topics.length, 'topic', mayHaveMore('topic')),
+    counted(groups.size, 'group', mayHaveMore('group')),
+    counted(measuredPaths.length, 'network path'),
+  );
 }
 
 function headingOf(title: string, cells: Cells): string {

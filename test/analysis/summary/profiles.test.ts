@@ -192,6 +192,11 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
     ['ended'],
     /Left its group and closed its connections/,
   ],
+  'a member that restarts without leaving': [
+    [closed(app(1, joined(0), read(1, 0), committed(2))), app(2, joined(5, 'member-2'), read(6, 10))],
+    ['closed-without-leaving', 'restarted'],
+    /Started twice; disconnected once without leaving its group\./,
+  ],
   'a static member that stays in its group': [
     [closed(app(1, changed(join(0, 1), { groupInstanceId: 'pod-0' }), read(1, 0), committed(2)))],
     ['ended'],
@@ -368,6 +373,40 @@ test('summary shows steady clients only where there are few', async (t) => {
   t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms in the client/);
   t.regex(await screenOf(4), /No known fault found .*\n\n4 clients with nothing unusual: /);
 });
+
+test('the verdict does not take the largest topics and groups for all of them', async (t) => {
+  const verdictOf = async (count: number) => {
+    const script = range(count).flatMap((n) => [
+      produce(n, { [`topic${n}-0`]: { records: [batch(1)] } }),
+      commit(n + 0.5, `group${n}`, { [`topic${n}-0`]: { committedOffset: 1 } }),
+    ]);
+    const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, `${count}.pcap`, captureOf(app(1, script)))]);
+    return /No known fault found \(\d+ requests, (.* groups)/.exec(stdout)?.[1];
+  };
+  t.deepEqual([await verdictOf(9), await verdictOf(25)], ['9 topics, 9 groups', 'at least 10 topics, at least 10 groups']);
+});
+
+test('max.partition.fetch.bytes comes from the first Fetch that names a partition', async (t) => {
+  const unchanged = fetch(0, {}, {}, { fields: { sessionId: 7, sessionEpoch: 3 } });
+  const { configs } = await profileOf({ ...app(1, unchanged, read(1, 0)), handshake: false });
+  t.is(configs['max.partition.fetch.bytes'], '1048576');
+});
+
+// biome-ignore format: a table
+for (const [name, version, expected] of [
+  ['apache-kafka-java', '4.1.0', /fetch\.max\.wait\.ms=100[^(]*$/],
+  ['librdkafka', '2.3.0', /fetch\.wait\.max\.ms=100[^(]*$/],
+  ['confluent-kafka-python', '2.16.2-rdkafka-2.16.0', /fetch\.wait\.max\.ms=100[^(]*$/],
+  ['sarama', 'v1.45.0', /fetch\.max\.wait\.ms=100.* \(as the Java client names them\)$/],
+] as const) {
+  test(`the settings of ${name} have keys that it accepts, or say whose keys they are`, async (t) => {
+    const connection = app(1, apiVersions(0, name, version), read(1, 0, { fields: { maxWaitMs: 100 } }));
+    const path = scratchFile(t, 'a.pcap', captureOf(connection));
+    for (const rows of [[], ['--rows', 'profile']])
+      t.regex(/Settings.*/.exec((await runCli(['summary', ...rows, '-f', 'table', path])).stdout)?.[0] ?? '', expected);
+    t.is((await profileOf(connection)).configs['fetch.max.wait.ms'], '100');
+  });
+}
 
 test('trace begins with the profile of a single client', async (t) => {
   const alone = scratchFile(t, 'alone.pcap', captureOf(neverCommits));

@@ -4,6 +4,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import { type Message, messageText, plain, typed, withMessages } from '../../../contract/message.ts';
 import { type ProfileRow, type TopicWrites, traits } from '../../../contract/profile-row.ts';
+import { isJavaClient, profileSettings } from '../../../contract/profile-settings.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
@@ -17,14 +18,6 @@ import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './clien
 import { progressLines } from './progress-lines.ts';
 import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
-
-/** Settings whose values are names, with the kind of pseudonym that `--redact` gives them. It hides any other text from a request. */
-const nameKinds = new Map([['group.id', 'group' as const]]);
-/** Values that the protocol or a well-known assignor defines. `--redact` keeps them. */
-const STANDARD_VALUE =
-  /^(all|-?\d+|true|false|none|gzip|snappy|lz4|zstd|read_(un)?committed|consumer|streams|PLAIN|GSSAPI|OAUTHBEARER|SCRAM-SHA-(256|512)|uniform|((range|roundrobin|(cooperative-)?sticky|stream)(,|$))+)$/;
-/** Settings whose value is a name, and so is redacted even if it looks like a standard value. */
-const NAMING_KEY = /\.id$|\.rack$/;
 
 /** The profiles of the clients that a filter matched, the one with the most requests first. */
 export function* profileRows({ cluster, filter, matches }: Scope, packets: PacketNames): Generator<ProfileRow> {
@@ -96,7 +89,7 @@ function configsOf(facts: ClientFacts): ProfileRow['configs'] {
  */
 function compressionOf({ writes, profile }: ClientFacts): [string, string[]][] {
   const used = codecsText(writes.reduce((bits, { flow }) => bits | flow.codecs, 0))?.split(',') ?? [];
-  const isJava = profile.software.length > 0 && profile.software.every(({ name }) => name === 'apache-kafka-java');
+  const isJava = profile.software.length > 0 && profile.software.every(isJavaClient);
   const codecs = used.filter((codec) => codec !== 'none' || isJava);
   return codecs.length === 0 ? [] : [['compression.type', codecs]];
 }
@@ -106,6 +99,6 @@ function valuesText(key: string, values: readonly (string | number)[]): Message 
   if (numbers.length === LISTED_VALUES) return plain(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
   if (numbers.length > 0) return plain(numbers.join(' or '));
   const texts = values.map(String);
-  const isStandard = (text: string) => !NAMING_KEY.test(key) && STANDARD_VALUE.test(text);
-  return say.joined(' or ', ...texts.map((text) => (isStandard(text) ? plain(text) : typed(nameKinds.get(key) ?? 'text', text, text))));
+  const { standardValues, kind = 'text' } = profileSettings.get(key) ?? {};
+  return say.joined(' or ', ...texts.map((text) => (standardValues?.test(text) ? plain(text) : typed(kind, text, text))));
 }

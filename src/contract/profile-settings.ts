@@ -1,0 +1,55 @@
+import type { ValueKind } from './message.ts';
+import type { Software } from './profile-row.ts';
+
+/** How a profile shows a setting. */
+export interface Setting {
+  /** The default of `ProducerConfig` or `ConsumerConfig` in Kafka 4. The short form of a profile omits a setting with this value. */
+  readonly javaDefault?: string;
+  /** The short form always omits it, because its other lines already show it or it rarely causes problems. */
+  readonly isMinor?: true;
+  /** Its name in librdkafka, if librdkafka doesn't accept the Java client's key (CONFIGURATION.md of librdkafka). */
+  readonly librdkafkaKey?: string;
+  /** Matches the values that the protocol or a well-known assignor defines. `--redact` keeps these and numbers, and hides any other. */
+  readonly standardValues?: RegExp;
+  /** The kind of pseudonym for a hidden value. The default is `text`. */
+  readonly kind?: ValueKind;
+}
+
+const table = {
+  acks: { javaDefault: 'all', standardValues: /^(all|-?\d+)$/ },
+  'client.rack': {},
+  'compression.type': { isMinor: true, standardValues: /^(none|gzip|snappy|lz4|zstd)$/ },
+  'enable.idempotence': { javaDefault: 'true', standardValues: /^(true|false)$/ },
+  'fetch.max.bytes': { isMinor: true },
+  'fetch.max.wait.ms': { javaDefault: '500', librdkafkaKey: 'fetch.wait.max.ms' },
+  'fetch.min.bytes': { javaDefault: '1' },
+  'group.id': { isMinor: true, kind: 'group' },
+  'group.instance.id': {},
+  'group.protocol': { standardValues: /^(consumer|streams)$/ },
+  'group.remote.assignor': { standardValues: /^(uniform|range)$/ },
+  'isolation.level': { javaDefault: 'read_uncommitted', standardValues: /^read_(un)?committed$/ },
+  'max.partition.fetch.bytes': { isMinor: true },
+  'max.poll.interval.ms': { javaDefault: '300000' },
+  'partition.assignment.strategy': {
+    javaDefault: 'range,cooperative-sticky',
+    standardValues: /^((range|roundrobin|(cooperative-)?sticky|stream)(,|$))+$/,
+  },
+  'sasl.mechanism': { isMinor: true, standardValues: /^(PLAIN|GSSAPI|OAUTHBEARER|SCRAM-SHA-(256|512))$/ },
+  'session.timeout.ms': { javaDefault: '45000' },
+  'transaction.timeout.ms': { javaDefault: '60000' },
+  'transactional.id': { isMinor: true },
+} satisfies Record<string, Setting>;
+
+export type SettingKey = keyof typeof table;
+
+/** All settings that a profile may have, by the Java client's config key. */
+export const profileSettings: ReadonlyMap<string, Setting> = new Map(Object.entries(table));
+
+/** Bindings of librdkafka send their own name, and some add librdkafka's version to theirs. */
+export function isLibrdkafka({ name, version }: Software): boolean {
+  return /rdkafka|^confluent-kafka-/.test(`${name} ${version}`);
+}
+
+export function isJavaClient({ name }: Software): boolean {
+  return name === 'apache-kafka-java';
+}
