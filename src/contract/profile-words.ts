@@ -44,7 +44,7 @@ export function settingsText({ configs, software }: ProfileRow, form: 'full' | '
     return form === 'short' && (isMinor || value === javaDefault) ? [] : `${usesLibrdkafka ? librdkafkaKey : key}=${value}`;
   });
   const hasOwnKeys = usesLibrdkafka || software?.every(isJavaClient);
-  return shown.join(', ') + (shown.length === 0 || hasOwnKeys ? '' : ' (as the Java client names them)');
+  return shown.join(', ') + (shown.length === 0 || hasOwnKeys ? '' : ' (Java client keys)');
 }
 
 /** `apache-kafka-java 4.1.0` and `User:billing`, as far as they are known. */

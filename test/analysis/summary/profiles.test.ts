@@ -397,7 +397,7 @@ for (const [name, version, expected] of [
   ['apache-kafka-java', '4.1.0', /fetch\.max\.wait\.ms=100[^(]*$/],
   ['librdkafka', '2.3.0', /fetch\.wait\.max\.ms=100[^(]*$/],
   ['confluent-kafka-python', '2.16.2-rdkafka-2.16.0', /fetch\.wait\.max\.ms=100[^(]*$/],
-  ['sarama', 'v1.45.0', /fetch\.max\.wait\.ms=100.* \(as the Java client names them\)$/],
+  ['sarama', 'v1.45.0', /fetch\.max\.wait\.ms=100.* \(Java client keys\)$/],
 ] as const) {
   test(`the settings of ${name} have keys that it accepts, or say whose keys they are`, async (t) => {
     const connection = app(1, apiVersions(0, name, version), read(1, 0, { fields: { maxWaitMs: 100 } }));
