@@ -12,7 +12,7 @@ test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) 
   const { groups, limits } = new Cluster();
   for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.seen(origin, 'billing', `m${member}`, 1);
   t.is([...groups.members()].length, MAX_GROUP_MEMBERS);
-  t.is(groups.member('billing', 'm0'), undefined);
+  t.is(groups.member('billing', 'm0', origin.server), undefined);
   t.is(limits.dropped.get('group members'), 1);
 });
 

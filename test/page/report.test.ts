@@ -18,7 +18,7 @@ import {
   saslAuthenticate,
   saslHandshake,
 } from '../analysis/lab.ts';
-import { batch, fetch, legacyMessage, produce, topicNames } from '../analysis/traffic-lab.ts';
+import { batch, commit, fetch, legacyMessage, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { ended, runCli, startCli } from '../helpers/run-cli.ts';
 import { captureFile, incident, pageOf, proofOf, removeCaptures, unpackPage, viewOf } from './incident.ts';
@@ -44,6 +44,29 @@ test('charts count records, errors and lag in each second', async (t) => {
   t.deepEqual(chartOf(report, 'produced'), { documents: during(0, 2), clicks: during(10, 10) });
   t.deepEqual(chartOf(report, 'errors'), { MESSAGE_TOO_LARGE: during(1, 0) });
   t.deepEqual(chartOf(report, 'lag'), { billing: during(30, 30) });
+});
+
+test('topics and groups with the same name in two clusters are not added up', async (t) => {
+  const cluster = (port: number, host: string, clusterId: string, records: number) => ({
+    ...connectionOnPort(
+      'app',
+      port,
+      metadata(0, [[1, host, 9092]], clusterId),
+      commit(1, 'billing', { 'orders-0': { committedOffset: 0 } }),
+      produce(2, { 'orders-0': { records: [batch(records)] } }),
+      commit(3, 'billing', { 'orders-0': { committedOffset: 0 } }),
+    ),
+    server: `${host}:9092`,
+  });
+  const { report } = await pageOfTalks(cluster(1, '10.0.0.1', 'east', 100), cluster(2, '10.5.0.1', 'west', 7));
+  const peaks = (kind: Chart['kind']) =>
+    Object.entries(chartOf(report, kind)).map(([name, values]) => `${name}: ${Math.max(...values.map(Number))}`);
+  t.deepEqual(peaks('lag'), ['billing of "east": 100', 'billing of "west": 7']);
+  t.deepEqual(peaks('produced'), ['orders of "east": 100', 'orders of "west": 7']);
+  t.deepEqual(
+    report.topics.map(({ name }) => name),
+    ['orders of "east"', 'orders of "west"'],
+  );
 });
 
 test('a chosen time is the whole axis', async (t) => {

@@ -76,11 +76,11 @@ export class Cluster {
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 
   /** Drops the state of connections that their clients have replaced, so that a live run's memory doesn't grow as clients reconnect. */
-  readonly forgetReplacedConnections = (): void => {
+  forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
     takeReplaced(this.producers.senders, ({ latest, origin }) => latest ?? origin);
     takeReplaced(this.connections.closeTriggers, ({ origin }) => origin);
-  };
+  }
 }
 
 /** Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. */

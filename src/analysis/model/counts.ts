@@ -20,11 +20,3 @@ export function emptyCounts(cluster: Cluster): Counts {
   const offsets = new Offsets(limits, brokers, traffic.resolution);
   return { limits, requests: new Requests(limits), errors: new Errors(limits, brokers), traffic, offsets };
 }
-
-/**
- * The model with a filter's traffic and offsets in place of its own, for the functions of entities/traffic.ts. Only for reading, and only
- * for one query. Its own `capture` object gives it its own cache of derived values.
- */
-export function viewWith(cluster: Cluster, counts: Counts): Cluster {
-  return counts === cluster ? cluster : { ...cluster, traffic: counts.traffic, offsets: counts.offsets, capture: { ...cluster.capture } };
-}

@@ -122,7 +122,7 @@ export class Groups extends PerClusterStore {
     if (subscription.groupId !== groupId) subscription.groupId = null;
   }
 
-  member(groupId: string, memberId: string, server?: Server): Member | undefined {
+  member(groupId: string, memberId: string, server: Server): Member | undefined {
     return this.#byMemberId.get(server, memberKey(groupId, memberId));
   }
 

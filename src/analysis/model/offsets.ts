@@ -83,7 +83,7 @@ interface OpenTransaction {
   readonly commits: Map<GroupOffset, Commit>;
 }
 
-/** Committed offsets, by coordinator and by the topic name or id that the messages use. entities/traffic.ts merges them for each query. */
+/** Committed offsets, by coordinator and by the topic name or id that the messages use. entities/offsets.ts merges them for each query. */
 export class Offsets extends PerClusterStore {
   readonly #offsets = this.map<string, GroupOffset>('committed offsets', MAX_COMMITTED_OFFSETS);
   /** By producer id. */
@@ -112,7 +112,7 @@ export class Offsets extends PerClusterStore {
     offset.unsettledCommits = 0;
   }
 
-  nonMember(client: Client, group: string, server?: Server): Readonly<NonMemberClient> | undefined {
+  nonMember(client: Client, group: string, server: Server): Readonly<NonMemberClient> | undefined {
     return this.#nonMembers.get(server, `${client.serial} ${group}`);
   }
 

@@ -95,7 +95,7 @@ interface Attempt {
 }
 
 /**
- * Counts Produce and Fetch. The name of a topic id and the cluster of a server may become known only later, so entities/traffic.ts merges
+ * Counts Produce and Fetch. The name of a topic id and the cluster of a server may become known only later, so entities/topics.ts merges
  * the counts for each query. At a limit new entries are refused instead of old ones evicted, so that every total is complete.
  */
 export class Traffic extends Store {

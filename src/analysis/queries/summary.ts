@@ -12,7 +12,9 @@ import { codeNamed } from '../../protocol/schema/codes.ts';
 import { codeName, resourceTypes } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../protocol/schema/required-acls.ts';
+import { clusterIdOf } from '../entities/brokers.ts';
 import { oriented } from '../entities/connections.ts';
+import { resolvedFailure } from '../entities/failures.ts';
 import { hintOf } from '../findings/wording/hints.ts';
 import { exposuresOf } from '../inference/connections/exposures.ts';
 import { elapsed, type PacketNames, spanOf } from '../instants.ts';
@@ -20,7 +22,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
 import type { Counts } from '../model/counts.ts';
-import type { NamedResource } from '../model/errors.ts';
+import type { Failure, NamedResource } from '../model/errors.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
@@ -105,7 +107,14 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
   const refused = filteredCounts.requests.errors
     .all()
     .filter(({ origin, resource }) => origin.apiKey === DESCRIBE_CONFIGS && resource && isChosen(resource));
-  return grouped(refused, ({ origin, resource, code }) => [origin.client.serial, origin.principal, resource, code]).map((episodes) => {
+  const keyOf = ({ origin, resource, code }: Failure) => [
+    clusterIdOf(cluster, origin.server),
+    origin.client.serial,
+    origin.principal,
+    resource,
+    code,
+  ];
+  return grouped(refused, keyOf).map((episodes) => {
     const [{ origin, resource, code, details }] = episodes;
     const { typeName, name } = resource as NamedResource;
     const { first, last } = spanOf(episodes);
@@ -113,7 +122,7 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
     const acl = guard
       ? message`DESCRIBE_CONFIGS on ${guard} ${guard === 'CLUSTER' ? 'kafka-cluster' : typed(guard === 'GROUP' ? 'group' : 'topic', name, name)}`
       : null;
-    const hint = hintOf(cluster, episodes[0], last)?.ofRefusalRow ?? null;
+    const hint = hintOf(cluster, resolvedFailure(cluster, episodes[0]), last)?.ofRefusalRow ?? null;
     const row: RefusalRow = {
       type: 'refusal',
       ...packets.ref(first),

@@ -13,32 +13,19 @@ import {
 } from '../../contract/traffic-rows.ts';
 import { codeName, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
-import { clusterIdOf } from '../entities/brokers.ts';
-import {
-  type CommittedOffset,
-  codecsText,
-  committedOffsetsOf,
-  firstUncommittedOffset,
-  flowsOf,
-  groupOfFlow,
-  isInDoubt,
-  lagAt,
-  logOf,
-  partitionOf,
-  partitionsOf,
-  plus,
-} from '../entities/traffic.ts';
+import { brokerAt, isAdvertised } from '../entities/brokers.ts';
+import type { Group } from '../entities/groups.ts';
+import { type CommittedOffset, committedOffsetsOf, firstUncommittedOffset, lagAt } from '../entities/offsets.ts';
+import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic, topicAt } from '../entities/topics.ts';
+import { codecsText, isInDoubt, plus } from '../entities/traffic.ts';
+import { commitsSeenUntil, knownLagSums } from '../inference/consumers/lag-coverage.ts';
 import { isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { viewWith } from '../model/counts.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
-import type { Server } from '../model/server.ts';
 import type { PartitionChange } from '../model/topics.ts';
-import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
 import { hostText } from './host-text.ts';
-import { commitsSeenUntil, knownLagSums } from './lag-coverage.ts';
 import { bytesOverTime } from './over-time.ts';
 
 const NAMED_PRODUCERS = 3;
@@ -50,36 +37,30 @@ export class TrafficQuery {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
-  readonly #groupOf: (flow: Flow) => string | null;
-  readonly #volumes: Cluster;
-  /** The model as it was at the end of the selected time window. `#lags` and their partitions come from it. */
-  readonly #offsets: Cluster;
+  /** As they were at the end of the selected time window. */
   readonly #lags: readonly CommittedOffset[];
-  /** The partition changes after `--until`, by partition and topic. */
-  readonly #laterChanges: ReadonlyMap<string, NonEmpty<PartitionChange>>;
+  /** The partition changes after `--until`. */
+  readonly #laterChanges: ReadonlyMap<Partition, NonEmpty<PartitionChange>>;
   /** The selected time window in seconds since 1970; null if the capture has no timestamps. */
   readonly #span: { readonly start: number; readonly end: number } | null;
 
   /** Counts come from the exchanges that match the filter. Offsets, groups and leaders come from all exchanges. */
   constructor(scope: Scope) {
-    this.#cluster = scope.cluster;
+    const { cluster, filteredCounts, exchanges, matches } = scope;
+    this.#cluster = cluster;
     this.#scope = scope;
-    this.#groupOf = groupsOfFlows(scope.cluster);
-    this.#volumes = viewWith(scope.cluster, scope.filteredCounts.volumes);
-    this.#offsets = viewWith(scope.cluster, scope.filteredCounts.offsets);
-    this.#flows = flowsOf(this.#volumes)
-      .filter((flow) => this.#isChosen(flow.topic, this.#groupOf(flow)))
+    this.#flows = flowsOf(cluster, filteredCounts.volumes.traffic)
+      .filter(({ topic, group }) => this.#isChosen(topic, group))
       .sort((one, other) => other.bytes - one.bytes);
     const { start, end } = scope.span;
     this.#span = start && end && { start: secondsOf(start), end: secondsOf(end) };
-    const { exchanges, matches } = scope;
-    const fetching = new Set(exchanges && this.#flows.map(this.#groupOf));
-    const tookPart = (group: string) =>
-      exchanges === null || (exchanges.isTimeOnly ? start !== null : matches.groups.has(group) || fetching.has(group));
-    this.#lags = committedOffsetsOf(this.#offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
-    const { topics } = scope.cluster;
-    const later = topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
-    this.#laterChanges = indexed(later, ({ topic, partition, to }) => `${partition} ${topics.key(topics.name(topic), to.server)}`);
+    const fetching = new Set(exchanges && this.#flows.map(({ group }) => group));
+    const tookPart = ({ group, server }: CommittedOffset) =>
+      exchanges === null ||
+      (exchanges.isTimeOnly ? start !== null : matches.groups.get(server, group.id) !== undefined || fetching.has(group));
+    this.#lags = committedOffsetsOf(cluster, filteredCounts.offsets).filter((lag) => this.#isChosen(lag.topic, lag.group) && tookPart(lag));
+    const later = cluster.topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
+    this.#laterChanges = indexed(later, ({ topic, partition, to }) => topicAt(cluster, topic, to.server).partition(partition));
   }
 
   *rows(): Generator<TrafficRow> {
@@ -109,7 +90,7 @@ export class TrafficQuery {
       const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
       yield {
         type: 'topic',
-        ...this.#topicMembers(flows[0].topic, flows[0].origin.server),
+        ...topicMembers(flows[0].topic),
         records: total(flows, 'producer', 'records'),
         bytes: total(flows, 'producer', 'bytes'),
         recordsRefused: total(flows, 'producer', 'recordsRefused'),
@@ -133,8 +114,8 @@ export class TrafficQuery {
         clientId: origin.client.id,
         client: hostText(origin.client.host),
         principal,
-        group: this.#groupOf(flow),
-        ...this.#topicMembers(flow.topic, origin.server),
+        group: flow.group?.id ?? null,
+        ...topicMembers(flow.topic),
         requests,
         records: total([flow], role, 'records'),
         bytes: total([flow], role, 'bytes'),
@@ -155,22 +136,24 @@ export class TrafficQuery {
   }
 
   *partitions(): Generator<PartitionRow> {
-    const [volumes, offsets] = [this.#volumes, this.#offsets];
+    const { volumes, offsets } = this.#scope.filteredCounts;
     const read = new Set(this.#scope.filter && this.#lags.map(({ topic }) => topic));
-    const chosen = partitionsOf(volumes).filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
+    const chosen = [...logsOf(this.#cluster, volumes.traffic).values()].filter(
+      ({ topic }) => read.has(topic) || this.#isChosen(topic, null),
+    );
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
     const volume = (log: PartitionLog) => log.bytesProduced || log.bytesConsumed || written(log);
-    const topics = [...indexed(chosen, (log) => this.#topicKey(log)).values()];
+    const topics = [...indexed(chosen, ({ topic }) => topic).values()];
     for (const logs of largestFirst(topics, (each) => sumOf(each, volume))) {
       const all = sumOf(logs, written);
       for (const log of logs.sort(
-        (one, other) => written(other) - written(one) || volume(other) - volume(one) || one.partition - other.partition,
+        (one, other) => written(other) - written(one) || volume(other) - volume(one) || one.partition.index - other.partition.index,
       )) {
         const { recordsProduced, recordsRefused, recordsUnconfirmed, bytesProduced, bytesConsumed, bytesReplicated } = log;
-        const state = volumes === offsets ? log : (partitionOf(offsets, log.topic, log.partition, log.server) ?? log);
+        const state = logsOf(this.#cluster, offsets.traffic).get(log.partition) ?? log;
         yield {
           type: 'partition',
-          ...this.#partitionMembers(log),
+          ...partitionMembers(log.partition),
           leader: this.#leaderOf(state),
           recordsProduced,
           recordsRefused,
@@ -188,15 +171,15 @@ export class TrafficQuery {
   }
 
   *groups(most?: number): Generator<GroupRow> {
-    const groups = grouped(this.#lags, (lag) => [lag.group, this.#topicKey(lag)]);
-    for (const lags of largestFirst(groups, (each) => this.#lagSum(each) ?? -1).slice(0, most)) {
-      const [{ group, topic, server }] = lags;
-      const known = lags.filter((lag) => this.#lagOf(lag) !== null);
+    const groups = grouped(this.#lags, ({ group, topic }) => [group.serial, topic.serial]);
+    for (const lags of largestFirst(groups, (each) => lagSum(each) ?? -1).slice(0, most)) {
+      const [{ group, topic }] = lags;
+      const known = lags.filter((lag) => lagOf(lag) !== null);
       yield {
         type: 'group',
-        group,
-        ...this.#topicMembers(topic, server),
-        partitions: Math.max(lags.length, this.#cluster.topics.partitionCount(topic, server) ?? 0),
+        group: group.id,
+        ...topicMembers(topic),
+        partitions: Math.max(lags.length, topic.partitionCount ?? 0),
         partitionsKnown: known.length,
         ...this.#lagMembers(known),
         lagOverTime: this.#lagOverTime(known),
@@ -205,87 +188,56 @@ export class TrafficQuery {
   }
 
   *lags(): Generator<LagRow> {
-    for (const lag of largestFirst(this.#lags, (each) => this.#lagOf(each) ?? -1)) {
-      const { group, committed } = lag;
-      const log = logOf(this.#offsets, lag);
+    for (const lag of largestFirst(this.#lags, (each) => lagOf(each) ?? -1)) {
+      const { group, committed, log } = lag;
       yield {
         type: 'lag',
-        group,
-        ...this.#partitionMembers(lag),
+        group: group.id,
+        ...partitionMembers(lag.partition),
         committed: committed.value,
         committedTime: committed.seen && isoTime(committed.seen),
         highWatermark: log?.highWatermark.value ?? null,
         highWatermarkTime: log?.highWatermark.seen ? isoTime(log.highWatermark.seen) : null,
-        ...this.#lagMembers(this.#lagOf(lag) === null ? [] : [lag]),
+        ...this.#lagMembers(lagOf(lag) === null ? [] : [lag]),
       };
     }
   }
 
-  /** The model's entries that match the filter. `offsets` is the model that has the partitions of `lags`. */
+  /** The flows and committed offsets that match the filter. */
   get chosen() {
-    return { flows: this.#flows, groupOf: this.#groupOf, lags: this.#lags, offsets: this.#offsets };
+    return { flows: this.#flows, lags: this.#lags };
   }
 
   #flowsByTopic(): NonEmpty<Flow>[] {
     const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
-    return largestFirst([...indexed(this.#flows, ({ topic, origin }) => this.#cluster.topics.key(topic, origin.server)).values()], volume);
+    return largestFirst([...indexed(this.#flows, ({ topic }) => topic).values()], volume);
   }
 
-  /** Distinguishes topics with the same name in different clusters. */
-  #topicKey({ topic, server }: PartitionLog | CommittedOffset): string {
-    return this.#cluster.brokers.clusterIds.size > 1 ? JSON.stringify([topic, clusterIdOf(this.#cluster, server)]) : topic;
-  }
-
-  #isChosen(topic: string, group: string | null): boolean {
+  #isChosen(topic: Topic, group: Group | null): boolean {
     const scope = this.#scope;
     if (scope.filter?.choosesConfigs) return false;
-    return scope.hasResource({ type: TOPIC, name: topic }) || (group !== null && scope.hasResource({ type: GROUP, name: group }));
-  }
-
-  #topicMembers(topic: string, server: Server): TopicMembers {
-    const { topics, traffic } = this.#cluster;
-    const topicId = traffic.isId(topic) ? topic : topics.id(topic, server);
-    const clusterId = clusterIdOf(this.#cluster, server);
-    return clusterId === null ? { topic, topicId } : { topic, topicId, clusterId };
-  }
-
-  #partitionMembers({ topic, partition, server }: PartitionLog | CommittedOffset) {
-    const { topicId, clusterId } = this.#topicMembers(topic, server);
-    return clusterId === undefined ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
+    return scope.hasResource({ type: TOPIC, name: topic.name }) || (group !== null && scope.hasResource({ type: GROUP, name: group.id }));
   }
 
   /** Only the leader accepts a Produce, so a Produce that is newer than the last Metadata response decides who leads. */
-  #leaderOf({ topic, partition, producer, server }: PartitionLog): number | null {
-    const { topics, brokers } = this.#cluster;
-    const state =
-      this.#laterChanges.get(`${partition} ${topics.key(topic, server)}`)?.[0].from ?? topics.partition(topic, partition, server);
-    const stated = state !== undefined && brokers.mayBeOneCluster(state.server, server) ? state : null;
-    const isNewer = producer !== null && (stated === null || isAfter(producer.first, stated.since));
-    return (isNewer ? brokers.of(producer.server).nodeId : null) ?? stated?.leader ?? null;
-  }
-
-  #lagOf(lag: CommittedOffset): number | null {
-    const committed = lag.committed.value;
-    const end = logOf(this.#offsets, lag)?.highWatermark.value ?? null;
-    return committed === null || end === null || end < committed || isInDoubt(lag) ? null : end - committed;
-  }
-
-  #lagSum(lags: readonly CommittedOffset[]): number | null {
-    return lags.map((lag) => this.#lagOf(lag)).reduce(plus);
+  #leaderOf({ topic, partition, producer }: PartitionLog): number | null {
+    const stated = this.#laterChanges.get(partition)?.[0].from ?? topic.stateOf(partition.index);
+    const isNewer = producer !== null && (stated === undefined || isAfter(producer.first, stated.since));
+    if (isNewer && isAdvertised(this.#cluster, producer.server)) return brokerAt(this.#cluster, producer.server).nodeId;
+    return stated?.leader ?? null;
   }
 
   #lagMembers(known: readonly CommittedOffset[]): LagMembers {
     if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null, lastKnown: null };
     const end = this.#span?.end ?? null;
-    const offsets = this.#offsets;
-    const highWatermarkOf = (lag: CommittedOffset) => logOf(offsets, lag)?.highWatermark;
-    const behind = known.filter((lag) => firstUncommittedOffset(offsets, lag) < (highWatermarkOf(lag)?.value ?? 0));
-    const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.roseAboveAt(firstUncommittedOffset(offsets, lag)) ?? null;
+    const highWatermarkOf = (lag: CommittedOffset) => lag.log?.highWatermark;
+    const behind = known.filter((lag) => firstUncommittedOffset(lag) < (highWatermarkOf(lag)?.value ?? 0));
+    const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.roseAboveAt(firstUncommittedOffset(lag)) ?? null;
     const waited = (lag: CommittedOffset, until: number) => until - (arrival(lag) ?? highWatermarkOf(lag)?.first?.time ?? until);
     const atLeast = end && rounded(maxOf(behind, (lag) => Math.max(0, waited(lag, this.#knownUntil(lag) ?? end))));
     return {
-      lag: this.#lagSum(known),
-      firstLag: end && sumOf(known, (lag) => lagAt(offsets, lag, this.#span?.start ?? 0)),
+      lag: lagSum(known),
+      firstLag: end && sumOf(known, (lag) => lagAt(lag, this.#span?.start ?? 0)),
       lagSeconds: behind.every((lag) => arrival(lag) !== null && this.#knownUntil(lag) === null) ? atLeast : null,
       lagSecondsAtLeast: atLeast,
       lastKnown: this.#lastKnown(known),
@@ -294,7 +246,7 @@ export class TrafficQuery {
 
   /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
   #knownUntil(lag: CommittedOffset): number | null {
-    return this.#span && this.#lagOf(lag) ? commitsSeenUntil(this.#cluster, this.#offsets, lag, this.#span.end) : null;
+    return this.#span && lagOf(lag) ? commitsSeenUntil(this.#cluster, lag, this.#span.end) : null;
   }
 
   #lastKnown(known: readonly CommittedOffset[]): LagMembers['lastKnown'] {
@@ -302,7 +254,7 @@ export class TrafficQuery {
     const earliest = times.reduce((one, other) => (one === null || (other !== null && other < one) ? other : one));
     const time = earliest === null ? null : isoTime(instantAt(earliest));
     if (time === null) return null;
-    const lags = known.map((lag, at) => lagAt(this.#offsets, lag, times[at] ?? Number.POSITIVE_INFINITY));
+    const lags = known.map((lag, at) => lagAt(lag, times[at] ?? Number.POSITIVE_INFINITY));
     return { time, lag: sumOf(lags, (each) => each) };
   }
 
@@ -311,7 +263,7 @@ export class TrafficQuery {
     if (this.#span === null || known.length === 0) return null;
     const { start, end } = this.#span;
     const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
-    return knownLagSums(this.#cluster, this.#offsets, known, times);
+    return knownLagSums(this.#cluster, known, times);
   }
 
   #bytesOverTime(flows: readonly Flow[]): number[] | null {
@@ -320,12 +272,22 @@ export class TrafficQuery {
   }
 }
 
-/** Looks up a filtered flow's group in the unfiltered model, since the group may appear only in exchanges that the filter left out. */
-function groupsOfFlows(cluster: Cluster): (flow: Flow) => string | null {
-  const keyOf = ({ origin, role, topic }: Flow) => `${origin.client.serial} ${role} ${topic}`;
-  const ofShareGroups = flowsOf(cluster).filter(({ shareGroup }) => shareGroup !== null);
-  const shareGroups = new Map(ofShareGroups.map((flow) => [keyOf(flow), flow.shareGroup]));
-  return (flow) => (shareGroups.size > 0 ? shareGroups.get(keyOf(flow)) : null) ?? groupOfFlow(cluster, flow);
+function topicMembers({ name: topic, id: topicId, clusterId }: Topic): TopicMembers {
+  return clusterId === null ? { topic, topicId } : { topic, topicId, clusterId };
+}
+
+function partitionMembers({ topic: { name: topic, id: topicId, clusterId }, index: partition }: Partition) {
+  return clusterId === null ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
+}
+
+function lagOf(lag: CommittedOffset): number | null {
+  const committed = lag.committed.value;
+  const end = lag.log?.highWatermark.value ?? null;
+  return committed === null || end === null || end < committed || isInDoubt(lag) ? null : end - committed;
+}
+
+function lagSum(lags: readonly CommittedOffset[]): number | null {
+  return lags.map(lagOf).reduce(plus);
 }
 
 /** Whether a flow's counts are known. If no batch was seen, only completely decoded exchanges prove that there were no records. */

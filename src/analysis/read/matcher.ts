@@ -93,7 +93,7 @@ export class Matcher {
    * Records the topics and groups that the request names, or that a Produce or Fetch response names. Other responses don't count: a client
    * that lists all topics isn't using them.
    */
-  #noteResources({ decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
+  #noteResources({ origin, decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
     const { topics, groups } = this.#scope.matches;
     if (requestOutline !== null) {
       for (const { topic } of requestOutline.topics) topics.ensure(topic, present);
@@ -101,7 +101,7 @@ export class Matcher {
     } else if (request !== null) {
       for (const { type, name } of namedResources(request, context)) {
         if (type === TOPIC) topics.ensure(name, present);
-        else if (type === GROUP) groups.ensure(name, present);
+        else if (type === GROUP) groups.ensure(origin.server, name, () => name);
       }
     }
   }

@@ -4,7 +4,7 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { serverAt } from '../entities/servers.ts';
-import { flowsOf, groupOfFlow } from '../entities/traffic.ts';
+import { flowsOf } from '../entities/topics.ts';
 import type { Linked } from '../findings/link.ts';
 import type { Finding } from '../findings/rule.ts';
 import { elapsed } from '../instants.ts';
@@ -96,11 +96,8 @@ function matchedNames(scope: Scope, filter: Filter): Names {
   }
   for (const server of matches.servers.keys()) names.servers.add(server);
   for (const topic of matches.topics.keys()) names.of(TOPIC).add(cluster.topics.name(topic));
-  for (const group of matches.groups.keys()) names.of(GROUP).add(group);
-  for (const flow of flowsOf(cluster)) {
-    const group = matches.clients.has(flow.origin.client) ? groupOfFlow(cluster, flow) : null;
-    if (group !== null) names.of(GROUP).add(group);
-  }
+  for (const group of matches.groups.values()) names.of(GROUP).add(group);
+  for (const { origin, group } of flowsOf(cluster)) if (group !== null && matches.clients.has(origin.client)) names.of(GROUP).add(group.id);
   for (const connection of filter.isNetworkOnly ? cluster.connections.watched.facts() : []) {
     if (!scope.hasOccurrence(connection)) continue;
     names.clients.add(hostOf(connection.client));

@@ -1,12 +1,12 @@
 import { MAX_CLIENTS, MAX_TOPIC_NAMES } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
-import { Store } from '../model/bounded.ts';
 import type { Client } from '../model/clients.ts';
+import { PerClusterStore } from '../model/per-cluster.ts';
 import type { Server } from '../model/server.ts';
 
 /** The exchanges that a filter matched, and their clients, servers, topics and groups. */
-export class Matches extends Store {
+export class Matches extends PerClusterStore {
   /**
    * The packet positions of those exchanges, compared by identity: each frame has its own position objects. An entry is garbage-collected
    * unless the model refers to it.
@@ -18,7 +18,8 @@ export class Matches extends Store {
   readonly servers = this.map<Server, true>('matching servers', MAX_CLIENTS);
   /** Topic names or topic ids. */
   readonly topics = this.map<string, true>('matching topics', MAX_TOPIC_NAMES);
-  readonly groups = this.map<string, true>('matching groups', MAX_TOPIC_NAMES);
+  /** Group ids, as keys and as values. */
+  readonly groups = this.perCluster<string, string>('matching groups', MAX_TOPIC_NAMES);
   /** Connections that matched by their addresses after NAT. The key is the `client server` pair under which the model has them. */
   readonly duplicateConnections = this.map<string, KafkaConnection>('matching translated connections', MAX_CLIENTS);
 }

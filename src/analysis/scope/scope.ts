@@ -48,7 +48,7 @@ export class Scope {
     /** Watermarks and committed offsets of all exchanges before `--until`. */
     readonly offsets: Counts;
   };
-  readonly matches = new Matches(this.cluster.limits);
+  readonly matches = new Matches(this.cluster.limits, this.cluster.brokers);
   /** The start of the request for each response that was not quick ({@link QUICK_MILLIS}). `--since` compares the times of requests. */
   readonly slowRequests = new WeakMap<PacketTime, PacketTime>();
   /** The first packet that has a timestamp. Offsets such as `+30s` count from it. */

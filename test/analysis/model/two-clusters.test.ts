@@ -86,6 +86,15 @@ test('a batch with the producer id and sequence of a batch in another cluster is
   );
 });
 
+test("a filter for a server doesn't select the group with the same id in another cluster", async (t) => {
+  const worker = (port: number) => connectionOnPort('worker', port, commit(1, 'billing', { 'orders-0': { committedOffset: port } }));
+  const rows = await traffic(captureOf(clusterA(0), clusterB(0), worker(1), inB(worker(2))), { filter: { server: '10.5.0.1' } });
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'lag' ? row.committed : [])),
+    [2],
+  );
+});
+
 test('a client that writes each batch to two clusters duplicates nothing', async (t) => {
   const write = (at: number, baseOffset: number): ScriptedExchange =>
     produce(at, { 'orders-0': { records: [batch(5, { timestamp: 1_700_000_000_000 })], baseOffset } });

@@ -4,7 +4,8 @@ import type { Band, Lane, Mark, OverviewFinding } from '../../../contract/overvi
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { brokerWithId } from '../../entities/brokers.ts';
+import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
+import { topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import {
   keysMessage,
@@ -137,7 +138,8 @@ export function configLanes(context: OverviewContext): Lane[] {
   const { cluster, axis } = context;
   if (axis.edges.length === 0) return [];
   const hasEffect = ({ effect, op }: ConfigChange) => op !== 'CREATE' && (effect === 'changed' || effect === 'unknown');
-  const histories = grouped(cluster.configs.changes().filter(hasEffect), ({ resource, key, broker }) => [
+  const histories = grouped(cluster.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
+    cluster.configs.history.servers.clusterOf(server),
     resource.type,
     resource.name,
     key,
@@ -149,16 +151,16 @@ export function configLanes(context: OverviewContext): Lane[] {
     histories.filter((steps) =>
       steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, cluster))),
     ),
-    (steps) => [steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
+    (steps) => [clusterIdOf(cluster, steps[0].server), steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
   ).map((alike) => {
-    const [{ key, resource, by }] = alike[0];
-    const hasProblem = resource.type === TOPIC && context.isFeatured(context.label('topic', resource.name).subject);
+    const [{ key, resource, by, server }] = alike[0];
+    const hasProblem = resource.type === TOPIC && context.isFeatured(context.topicLabel(topicAt(cluster, resource.name, server)).subject);
     return { alike, subject: `config ${context.text(plain(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
   });
   return context.take(context.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
     const [steps] = alike;
     const [{ key, broker, server }] = steps;
-    const where = broker === null ? '' : `, on ${context.broker(server).name}`;
+    const where = broker === null ? context.ofCluster(clusterIdOf(cluster, server)) : `, on ${context.broker(server).name}`;
     const detail = `${context.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
     return { name: context.text(plain(key)), detail, subject, bands: bandsOf(context, steps) };
   });
@@ -171,8 +173,8 @@ function startOf({ at, by, inherited }: ConfigChange): number | null {
 
 function bandsOf(context: OverviewContext, steps: Changes): Band[] {
   const edges = context.axis.millis;
-  const [{ key, from: original, resource, at }] = steps;
-  const { writes = [] } = context.cluster.configs.get(resource.type, resource.name) ?? {};
+  const [{ key, from: original, resource, at, server }] = steps;
+  const { writes = [] } = context.cluster.configs.get(resource.type, resource.name, server) ?? {};
   const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.first));
   const isSecret = steps.some((step) => step.isSecret);
   const state = ({ value, isSet }: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {

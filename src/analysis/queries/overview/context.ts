@@ -1,6 +1,8 @@
 import { type Message, typed } from '../../../contract/message.ts';
 import type { Chart, Series, SubjectKey, Values } from '../../../contract/overview.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
+import type { Group } from '../../entities/groups.ts';
+import type { Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
@@ -54,14 +56,27 @@ export class OverviewContext {
     return this.#show(message.map(shortened));
   }
 
-  label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null): Label {
-    const name = value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`;
-    return { name: kind === 'topic' && value && this.isUnnamed(value) ? `topic id ${name}` : name, subject: `${kind} ${name}` };
+  label(kind: 'client' | 'host', value: string | null): Label {
+    return this.#label(kind, value, null);
   }
 
-  /** Whether a topic is known only by its id. */
-  isUnnamed(topic: string): boolean {
-    return this.cluster.traffic.isId(topic) && this.cluster.topics.name(topic) === topic;
+  topicLabel(topic: Topic): Label {
+    const label = this.#label('topic', topic.name, topic.clusterId);
+    return topic.isUnnamed ? { ...label, name: `topic id ${label.name}` } : label;
+  }
+
+  groupLabel({ id, clusterId }: Group): Label {
+    return this.#label('group', id, clusterId);
+  }
+
+  #label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null, clusterId: string | null): Label {
+    const name = (value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`) + this.ofCluster(clusterId);
+    return { name, subject: `${kind} ${name}` };
+  }
+
+  /** Follows a name where the capture has several clusters. */
+  ofCluster(clusterId: string | null): string {
+    return clusterId === null ? '' : ` of ${this.text(typed('cluster', clusterId))}`;
   }
 
   /** The label of the broker at `server`, or with `nodeId` of that node in the same cluster. */
@@ -71,8 +86,7 @@ export class OverviewContext {
 
   brokerLabel(broker: Broker): Label {
     const { nodeId, clusterId } = broker;
-    const ofCluster = clusterId === null ? '' : ` of ${this.text(typed('cluster', clusterId))}`;
-    const id = nodeId === null ? this.text(say.listed(broker.servers.map(say.server))) : `${nodeId}${ofCluster}`;
+    const id = nodeId === null ? this.text(say.listed(broker.servers.map(say.server))) : `${nodeId}${this.ofCluster(clusterId)}`;
     return { name: nodeId === null ? id : `broker ${id}`, subject: `broker ${id}` };
   }
 

@@ -42,8 +42,8 @@ function subjectsOf(context: OverviewContext, about: About): SubjectKey[] {
   const labels = [
     ...brokers.map((broker) => context.brokerLabel(broker)),
     ...servers.map((server) => context.broker(server)),
-    ...topics.map(({ name }) => context.label('topic', name)),
-    ...groups.map(({ id }) => context.label('group', id)),
+    ...topics.map((topic) => context.topicLabel(topic)),
+    ...groups.map((group) => context.groupLabel(group)),
     ...clients.map(({ id }) => context.label('client', id)),
     ...hosts.map((host) => context.label('host', hostOf(host))),
   ];

@@ -1,9 +1,10 @@
 import { grouped, indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import { typed } from '../../../contract/message.ts';
 import type { Chart, TopicTraffic, Values } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/traffic.ts';
-import type { Flow } from '../../model/traffic.ts';
-import { knownLagSums } from '../lag-coverage.ts';
+import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
+import type { Flow } from '../../entities/topics.ts';
+import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
 import type { Label, OverviewContext } from './context.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
@@ -12,8 +13,8 @@ const MAX_LINES_PER_CELL = 20;
 
 type Item = Flow | CommittedOffset;
 const flowsIn = (items: readonly Item[], role: Flow['role']) => items.filter((item): item is Flow => 'role' in item && item.role === role);
-const lagsIn = ({ traffic }: OverviewContext, items: readonly Item[]) =>
-  items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(traffic.offsets, item) !== null);
+const lagsIn = (items: readonly Item[]) =>
+  items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(item) !== null);
 const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' in item ? item.records : 0));
 const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
 const byTopic = <Each extends Item>(items: readonly Each[]) => [...indexed(items, ({ topic }) => topic).values()];
@@ -28,7 +29,7 @@ export function throughputChart(context: OverviewContext): Chart[] {
   const chartOf = (kind: Chart['kind'], role: Flow['role']) => {
     const active = flowsIn(context.traffic.flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
     const topics = byTopic(active).map((flows) => {
-      const { name, subject } = context.label('topic', flows[0].topic);
+      const { name, subject } = context.topicLabel(flows[0].topic);
       return { name, subject, weight: recordsOf(flows), values: () => context.axis.sums(volumesOf(flows)) };
     });
     return context.chart(kind, topics);
@@ -38,9 +39,9 @@ export function throughputChart(context: OverviewContext): Chart[] {
 }
 
 export function lagChart(context: OverviewContext): Chart[] {
-  const groups = grouped(lagsIn(context, context.traffic.lags), ({ group }) => group).map((lags) => ({
-    ...context.label('group', lags[0].group),
-    weight: maxOf(lagOverTime(context.traffic.offsets, lags), ({ value }) => value),
+  const groups = [...indexed(lagsIn(context.traffic.lags), ({ group }) => group).values()].map((lags) => ({
+    ...context.groupLabel(lags[0].group),
+    weight: maxOf(lagOverTime(lags), ({ value }) => value),
     values: () => lagValues(context, lags),
   }));
   return context.chart('lag', groups);
@@ -51,14 +52,11 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
   const ranked = (items: readonly Item[], labelOf: (item: Item) => Label) =>
     context.ranked(grouped(items, (item) => labelOf(item).subject).map((own) => candidate(labelOf(own[0]), own)));
   const all = [...traffic.flows.filter(({ role }) => role !== 'follower'), ...traffic.lags];
-  const candidates = byTopic(all).map((own) => candidate(context.label('topic', own[0].topic), own));
+  const candidates = byTopic(all).map((own) => candidate(context.topicLabel(own[0].topic), own));
   const topics = context.take(context.ranked(candidates), MAX_PAGE_ROWS, 'topic');
   const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
-  const clientLabel = (item: Item) => {
-    if ('committed' in item) return context.label('group', item.group);
-    const group = traffic.groupOf(item);
-    return group === null ? context.label('client', item.origin.client.id) : context.label('group', group);
-  };
+  const clientLabel = (item: Item) =>
+    item.group === null ? context.label('client', (item as Flow).origin.client.id) : context.groupLabel(item.group);
   const seriesOf = ({ name, subject, own }: Label & { own: readonly Item[] }, role: Flow['role']) => ({
     name,
     subject,
@@ -69,25 +67,24 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
     const consumers = topic.own.filter((item) => !('role' in item) || item.role === 'consumer');
     return {
       ...seriesOf(topic, 'producer'),
-      isUnnamed: topic.own.some((item) => context.isUnnamed(item.topic)),
+      isUnnamed: topic.own[0].topic.isUnnamed,
       bytes: axis.sums(volumesOf(producers), 'bytes'),
       producers: context.take(ranked(producers, clientLabel), lines, 'producer').map((each) => seriesOf(each, 'producer')),
       consumers: context
         .take(ranked(consumers, clientLabel), lines, 'consumer')
-        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(context, lagsIn(context, each.own)) })),
+        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(context, lagsIn(each.own)) })),
     };
   });
 }
 
 /** Topic names by topic id, for exchanges that contain only the id. */
 export function topicNames(context: OverviewContext): Record<string, string> {
-  const { topics } = context.cluster;
-  const named = byTopic(context.traffic.flows).filter(([{ topic }]) => topics.id(topic) !== null);
-  const kept = context.ranked(named.map((own) => candidate(context.label('topic', own[0].topic), own))).slice(0, CLIENT_LINES);
-  return Object.fromEntries(kept.map(({ own, name }) => [topics.id(own[0].topic), name]));
+  const named = byTopic(context.traffic.flows).filter(([{ topic }]) => !topic.isUnnamed && topic.id !== null);
+  const kept = context.ranked(named.map((own) => candidate(context.topicLabel(own[0].topic), own))).slice(0, CLIENT_LINES);
+  return Object.fromEntries(kept.map(({ own: [{ topic }] }) => [topic.id, context.text(typed('topic', topic.name, topic.name))]));
 }
 
 /** The lag at the end of each interval. */
-function lagValues({ axis, cluster, traffic }: OverviewContext, lags: readonly CommittedOffset[]): Values {
-  return lags.length === 0 ? [] : knownLagSums(cluster, traffic.offsets, lags, axis.edges.slice(1));
+function lagValues({ axis, cluster }: OverviewContext, lags: readonly CommittedOffset[]): Values {
+  return lags.length === 0 ? [] : knownLagSums(cluster, lags, axis.edges.slice(1));
 }
