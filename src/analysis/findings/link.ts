@@ -1,3 +1,6 @@
+import { indexed } from '../../base/collections.ts';
+import type { FindingCode } from '../../contract/findings.ts';
+import { interned } from '../entities/interned.ts';
 import { type Interval, Intervals, interval } from '../inference/intervals.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../timings.ts';
 import { compareHarm, type Harm } from './harm.ts';
@@ -16,24 +19,23 @@ export interface Linked {
  */
 export function link(found: readonly Pick<Linked, 'rule' | 'finding'>[]): Linked[] {
   const all = found.map((each): Linked => ({ ...each, cause: null, symptoms: [] }));
-  const causeCodes = new Set(all.flatMap(({ rule }) => rule.causedBy ?? []));
-  const bySubject = new Map<Subject, Linked[]>();
-  for (const cause of all.filter(({ rule }) => causeCodes.has(rule.code))) {
-    for (const subject of new Set(cause.finding.subjects)) {
-      if (!bySubject.has(subject)) bySubject.set(subject, []);
-      bySubject.get(subject)?.push(cause);
-    }
-  }
-  const indexes = new Map<Subject, Intervals<Linked>>();
-  const causesAbout = (subject: Subject) => {
-    if (bySubject.has(subject) && !indexes.has(subject)) indexes.set(subject, new Intervals(bySubject.get(subject) ?? [], symptomWindow));
-    return indexes.get(subject);
-  };
+  const byCode = indexed(all, ({ rule }) => rule.code);
+  const indexes = new Map<FindingCode, CausesBySubject>();
+  const causesOf = (code: FindingCode) => interned(indexes, code, () => bySubject(byCode.get(code) ?? []));
   for (const symptom of all) {
-    symptom.cause = causeOf(symptom, causesAbout);
+    symptom.cause = causeOf(symptom, causesOf);
     symptom.cause?.symptoms.push(symptom);
   }
   return sortedByHarm(all.filter(({ cause }) => cause === null));
+}
+
+/** Findings of one code. Each code has its own index, so that a search never passes over the thousands of findings of another code. */
+type CausesBySubject = ReadonlyMap<Subject, Intervals<Linked>>;
+
+function bySubject(causes: readonly Linked[]): CausesBySubject {
+  const all = new Map<Subject, Linked[]>();
+  for (const cause of causes) for (const subject of new Set(cause.finding.subjects)) interned(all, subject, () => []).push(cause);
+  return new Map(Array.from(all, ([subject, own]) => [subject, new Intervals(own, symptomWindow)]));
 }
 
 /** The period in which a symptom of this finding may begin. */
@@ -45,13 +47,14 @@ function symptomWindow({ finding: { first, last, until = last } }: Linked): Inte
  * Finds the cause of a symptom: a finding that shares a subject with it and was in progress when it began. The codes in `causedBy` are
  * tried in order, and the latest match wins. With `explainedBy`, the time doesn't matter.
  */
-function causeOf({ rule, finding }: Linked, causesAbout: (subject: Subject) => Intervals<Linked> | undefined): Linked | null {
+function causeOf({ rule, finding }: Linked, causesOf: (code: FindingCode) => CausesBySubject): Linked | null {
   const began = finding.explainedBy ? interval(null, null) : interval(finding.first, finding.beganBy ?? finding.first);
   // In a capture without timestamps, findings are linked only through `explainedBy`.
   if (!finding.explainedBy && !Number.isFinite(began[0])) return null;
   for (const code of rule.causedBy ?? []) {
+    const causes = causesOf(code);
     for (const subject of finding.explainedBy ?? finding.subjects ?? []) {
-      const cause = causesAbout(subject)?.findLast(began, (other) => other.rule.code === code);
+      const cause = causes.get(subject)?.findLast(began);
       if (cause !== undefined) return cause;
     }
   }

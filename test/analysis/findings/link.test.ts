@@ -1,0 +1,35 @@
+import test from 'ava';
+import { link } from '../../../src/analysis/findings/link.ts';
+import type { Finding, Rule } from '../../../src/analysis/findings/rule.ts';
+import { instantAt } from '../../../src/analysis/model/series.ts';
+import { consumerStopped } from '../../../src/analysis/rules/consumers/consumer-stopped.ts';
+import { consumerStuck } from '../../../src/analysis/rules/consumers/consumer-stuck.ts';
+import { lagGrowing } from '../../../src/analysis/rules/consumers/lag-growing.ts';
+import { range } from '../group-lab.ts';
+
+/** Links the findings of many stalled groups, one lagging group and one stuck consumer, and counts how often a rule or a finding is read. */
+function linkedOnOneTopic(stalledGroups: number) {
+  let reads = 0;
+  const counted = <Value extends object>(value: Value) =>
+    new Proxy(value, {
+      get(target, key) {
+        reads++;
+        return Reflect.get(target, key);
+      },
+    });
+  const topic = {};
+  const found = (rule: Rule, from: number, to: number) => {
+    const [first, last] = [instantAt(from), instantAt(to)];
+    const finding: Finding = { title: [], text: [], about: {}, count: 1, first, last, evidence: null, subjects: [{}, topic] };
+    return { rule: counted(rule), finding: counted(finding) };
+  };
+  const stalled = range(stalledGroups).map(() => found(consumerStopped, 100, 200));
+  const all = link([...stalled, found(lagGrowing, 150, 200), found(consumerStuck, 0, 10)]);
+  return { reads, causes: all.flatMap(({ rule, cause }) => (cause === null ? [] : `${rule.code} < ${cause.rule.code}`)) };
+}
+
+test('the work of linking findings grows in proportion to their number', (t) => {
+  const [few, many] = [linkedOnOneTopic(200), linkedOnOneTopic(2000)];
+  t.deepEqual(many.causes, ['lag-growing < consumer-stopped']);
+  t.true(many.reads < 11 * few.reads, `${few.reads} and ${many.reads} reads`);
+});
