@@ -1,5 +1,5 @@
 import test from 'ava';
-import { connectionFrom } from '../cluster-lab.ts';
+import { aclChange, connectionFrom } from '../cluster-lab.ts';
 import { outOfRange, reads } from '../consumer-lab.ts';
 import { range } from '../group-lab.ts';
 import { alter, describe, describeAll, metadata, replaceAll, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
@@ -127,4 +127,39 @@ test("a finding at a listener that is not advertised has the configs of that lis
     connectionFrom('app', [write(2, 0), write(3, MESSAGE_TOO_LARGE)], { server: '10.0.0.2:9094' }),
   ]);
   t.regex(found.find(({ code }) => code === 'records-refused')?.text ?? '', /broker 2, message.max.bytes was 20 bytes/);
+});
+
+const adminOn = (host: string, port: number, ...script: ScriptedExchange[]) =>
+  connectionFrom('adminclient-1', script, { client: `${host}:${port}` });
+
+test('a topic differs from its creation even if a client with the same id on another host alters it later', async (t) => {
+  const exists = [
+    create(1, { 'retention.ms': WEEK }, { errorCode: 36 }),
+    describe(2, 'topic:orders', [{ key: 'retention.ms', value: HOUR, source: 1 }]),
+  ];
+  const alteredFrom = (host: string) =>
+    verdictsOf([adminOn('10.0.0.9', 40_000, ...exists), adminOn(host, 40_001, set(9, { 'retention.ms': WEEK }))]);
+  t.deepEqual(await alteredFrom('10.0.0.9'), ['notice config-changed']);
+  t.deepEqual(await alteredFrom('10.0.0.7'), ['notice config-changed', 'notice topic-differs']);
+});
+
+test('an ACL is not blamed for locking out a client whose namesake on another host had access', async (t) => {
+  const firstAcl = other(aclChange(2, 'CreateAcls', { principal: 'User:bob', resourceName: '*' }));
+  const refused = adminOn('10.0.0.9', 40_000, describe(3, 'topic:orders', [], { errorCode: 29 }));
+  const describedFrom = (host: string) => verdictsOf([adminOn(host, 40_002, describe(1, 'topic:orders', [])), firstAcl, refused]);
+  t.deepEqual(await describedFrom('10.0.0.9'), ['notice right-missing', 'problem change-broke-requests']);
+  t.deepEqual(await describedFrom('10.0.0.8'), ['notice cluster-changed', 'problem right-missing']);
+});
+
+test('the records that two hosts with the same client id skipped are not added up', async (t) => {
+  const skips = (host: string, port: number, from: number) =>
+    connectionFrom('rdkafka', [outOfRange(1, from), reads(2, 100, 1, 101, { logStartOffset: 100 })], { client: `${host}:${port}` });
+  const findings = await findingsIn([skips('10.0.0.8', 40_000, 10), skips('10.0.0.9', 40_001, 70)]);
+  t.deepEqual(
+    findings.map(({ title }) => title),
+    [
+      'Client "rdkafka" on 10.0.0.8 skipped up to 90 records of topic "orders"',
+      'Client "rdkafka" on 10.0.0.9 skipped up to 30 records of topic "orders"',
+    ],
+  );
 });

@@ -1,6 +1,7 @@
 import { indexed } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../protocol/schema/acls.ts';
+import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { offsetsByCommitter } from '../../entities/offsets.ts';
@@ -43,7 +44,9 @@ export function hadAccess(cluster: Cluster, requester: Origin, access: Access, b
  * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
  */
 function describedConfigsBefore(cluster: Cluster, { client, server }: Origin, { typeName, name }: Access, before: PacketPosition): boolean {
-  const { configs } = cluster;
+  const { configs, profiles } = cluster;
+  // A description has only the ids of its clients, and other hosts may use the same id.
+  const served = profiles.of(client)?.served;
   const type = typeName === 'TOPIC' ? TOPIC : typeName === 'GROUP' ? GROUP : null;
   const resources = typeName === 'CLUSTER' ? [...configs.resources(BROKER)] : type === null ? [] : [configs.get(type, name)];
   return resources
@@ -52,6 +55,7 @@ function describedConfigsBefore(cluster: Cluster, { client, server }: Origin, { 
       (each) =>
         isAfter(before, each.first) &&
         (each.clientId === client.id || each.otherClients?.has(client.id)) &&
+        served?.get(each.server)?.has(DESCRIBE_CONFIGS) &&
         mayBeOneCluster(cluster, each.server, server),
     );
 }

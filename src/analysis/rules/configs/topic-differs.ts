@@ -108,7 +108,7 @@ function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator
     if (value === null || !found?.value || isSameValue(found.value, value) || isSecretConfig(resource.type, key)) continue;
     // A reconciler alters the existing topic afterwards, so the difference is only temporary.
     const latest = configs.history.changesOf(resource, key, server).at(-1);
-    if (latest?.by?.client.id === client.id && isAfter(latest.at, first)) continue;
+    if (latest?.by?.client === client && isAfter(latest.at, first)) continue;
     const deletes = (policy: string) => listItems(policy).includes('delete');
     const isKeptForever = () => configs.valueAt(resource, 'retention.ms', last, server)?.value === '-1';
     const isCorrected = latest !== undefined && isAfter(latest.at, last) && isSameValue(latest.to.value, value);

@@ -42,7 +42,7 @@ export const recordsPassedOver: Rule = {
   *find(cluster) {
     const all = positionsOf(cluster).flatMap((position) => jumpOf(cluster, position) ?? []);
     const distinct = grouped(all, (jump) => [readerKey(jump), jump.from]).map(([jump]) => jump);
-    const keyOf = (jump: Jump) => [jump.origin.client.id, jump.topic, jump.kind];
+    const keyOf = ({ origin: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
     for (const jumps of grouped(distinct, keyOf)) yield describe(jumps);
   },
 };
