@@ -1,7 +1,7 @@
 import { indexed, lastWhere } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, brokerWithId, clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
@@ -191,15 +191,16 @@ function inferNodeId(cluster: Cluster, outage: Outage, all: Intervals<Outage>): 
 function addShutdowns(all: Outage[], cluster: Cluster): void {
   const closings = all.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
   const byClosing = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
-  const open = new Map<number, Outage>();
+  const open = new Map<Broker, Outage>();
   // A request without a response is recorded late, so the list is not in time order.
   const announcements = cluster.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
   for (const { kind, nodeId, server, at } of announcements) {
     const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && mayBeOneCluster(cluster, outage.seenAt, server);
-    let shutdown = [open.get(nodeId)].find((outage) => outage && isOwn(outage));
+    const broker = brokerWithId(cluster, nodeId, server);
+    let shutdown = open.get(broker);
     if (kind === 'start') {
       if (shutdown?.servers.length === 0) shutdown.back = at;
-      if (shutdown !== undefined) open.delete(nodeId);
+      open.delete(broker);
       continue;
     }
     if (shutdown === undefined || elapsed(shutdown.back, at) > 0) {
@@ -210,7 +211,7 @@ function addShutdowns(all: Outage[], cluster: Cluster): void {
         first: at,
       });
       if (stopped === undefined) all.push(shutdown);
-      open.set(nodeId, shutdown);
+      open.set(broker, shutdown);
     }
     shutdown.hasHandedOver ||= kind === 'handed-over';
   }
@@ -221,6 +222,7 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
   const held = coveredWaits(cluster).filter(
     (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(cluster, wait) && !outageDelaying(cluster, known, wait),
   );
+  const heldByCluster = indexed(held, ({ broker }) => broker.clusterId);
   const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
   for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
     const isOwn = (each: Outage) => each.nodeId === nodeId && mayBeOneCluster(cluster, each.seenAt, lastFetch.server);
@@ -242,7 +244,8 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
       .get(lastFetch.endpoint)
       ?.some(({ origin, millis }) => origin.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
     const millis = elapsed(outage.first, to ?? cluster.capture.end);
-    const wait = lastWhere(held, ({ origin }) => elapsed(outage.first, origin.first) < Math.min(millis, ISR_MILLIS));
+    const own = heldByCluster.get(clusterIdOf(cluster, lastFetch.server)) ?? [];
+    const wait = lastWhere(own, ({ origin }) => elapsed(outage.first, origin.first) < Math.min(millis, ISR_MILLIS));
     if (millis >= SILENCE_MILLIS && !isWaiting && wait !== undefined && isDelayedBy(cluster, outage, wait)) yield outage;
   }
 }

@@ -1,5 +1,7 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { elapsed } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 
 export type Changes = Readonly<NonEmpty<ConfigChange>>;
@@ -7,7 +9,7 @@ export type Changes = Readonly<NonEmpty<ConfigChange>>;
 /** If a client sets the same keys to more different values than this, the changes form a single batch that doesn't list the values. */
 const MAX_VARIANTS = 5;
 
-/** The changes that one client made to the same keys of one or more resources. */
+/** The changes that one client made to the same keys of one or more resources of a cluster. */
 export interface Batch {
   readonly changes: Changes;
   /** The changes to the first resource; the other resources got the same. Null if the values vary too much to list. */
@@ -15,9 +17,10 @@ export interface Batch {
 }
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
-export function batches(changes: readonly ConfigChange[]): Batch[] {
+export function batches(cluster: Cluster, changes: readonly ConfigChange[]): Batch[] {
   const requests = indexed(changes, (change) => change.by ?? change);
   const byKeys = grouped(requests.values(), (parts) => [
+    clusterIdOf(cluster, parts[0].server),
     parts[0].by?.client.serial,
     parts[0].by?.principal,
     parts[0].resource.type,

@@ -1,4 +1,5 @@
 import { grouped } from '../../../base/collections.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { isAccepted, isCreation, replacesAll } from '../../model/configs/causes.ts';
@@ -6,8 +7,8 @@ import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
 import type { Changes } from './batches.ts';
 
 /** Whether the capture shows which overrides a resource had before a write. */
-export function hasKnownOverrides({ resource, first }: ConfigWrite, { configs }: Cluster): boolean {
-  const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name) ?? {};
+export function hasKnownOverrides({ resource, first, server }: ConfigWrite, { configs }: Cluster): boolean {
+  const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name, server) ?? {};
   const earliest = [descriptions.find(({ isComplete }) => isComplete), writes.find((write) => replacesAll(write) && isAccepted(write))];
   return earliest.some((fact) => fact !== undefined && isAfter(first, fact.first));
 }
@@ -21,8 +22,8 @@ export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null
   return writes;
 });
 
-/** The changes whose whole request changed nothing, grouped by sender. */
+/** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], cluster: Cluster): Changes[] {
   const redundant = changes.filter(({ by }) => redundantWrites(cluster).has(by));
-  return grouped(redundant, ({ by, resource }) => [by?.client.serial, by?.principal, resource.type]);
+  return grouped(redundant, ({ by, resource, server }) => [clusterIdOf(cluster, server), by?.client.serial, by?.principal, resource.type]);
 }

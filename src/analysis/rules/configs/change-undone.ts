@@ -1,5 +1,6 @@
 import { grouped, maxOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
@@ -28,6 +29,7 @@ export const changeUndone: Rule = {
   },
   *find(cluster) {
     const byClients = grouped(conflictingWrites(cluster), ([one, other]) => [
+      clusterIdOf(cluster, one.server),
       one.by?.client.serial,
       other?.by?.client.serial,
       one.resource.type,

@@ -2,7 +2,7 @@ import { grouped } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { configKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
-import { isOneCluster } from '../../entities/brokers.ts';
+import { clusterIdOf, isOneCluster } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
@@ -40,7 +40,8 @@ export const changeWithoutEffect: Rule = {
     const all = cluster.configs.changes();
     const notApplied = grouped(
       all.filter(({ effect }) => effect === 'not-applied'),
-      ({ by, resource, key, from, to }) => [
+      ({ by, resource, key, from, to, server }) => [
+        clusterIdOf(cluster, server),
         by?.client.serial,
         resource.type,
         key,
@@ -59,7 +60,12 @@ export const changeWithoutEffect: Rule = {
     }
     const missing = grouped(
       all.filter((change) => isMissing(change, cluster) && replicasAfter(change, cluster) === null),
-      ({ by, resource, key }) => [by?.client.serial, resource.type, misplacedText(resource.type, key)],
+      ({ by, resource, key, server }) => [
+        clusterIdOf(cluster, server),
+        by?.client.serial,
+        resource.type,
+        misplacedText(resource.type, key),
+      ],
     );
     for (const changes of missing) yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
   },
@@ -74,7 +80,7 @@ function isMissing({ resource, key, to, effect, evidence, next, notAfter, server
   if (!evidence.includes('accepted') || evidence.includes('described')) return false;
   const known = configKey(resource.type, key);
   if (known && [known, ...known.earlier].some(({ isInternal, update }) => isInternal || update === 'dynamic-only')) return false;
-  const descriptions = cluster.configs.get(resource.type, resource.name)?.descriptions.slice(-LOOK_BACK) ?? [];
+  const descriptions = cluster.configs.get(resource.type, resource.name, server)?.descriptions.slice(-LOOK_BACK) ?? [];
   const full = descriptions.findLast((each) => each.isComplete && isOneCluster(cluster, each.server, server));
   const lagMillis = resource.type === TOPIC ? 0 : PROPAGATION_MILLIS;
   return full !== undefined && elapsed(notAfter, full.last) > lagMillis && full.configs.get(key) === undefined;

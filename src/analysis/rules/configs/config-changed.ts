@@ -31,7 +31,7 @@ export const configChanged: Rule = {
     const harmless = alterations(cluster).filter(
       (change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, cluster),
     );
-    return batches(harmless).map((batch) => ({
+    return batches(cluster, harmless).map((batch) => ({
       ...changeFinding(cluster, batch.changes),
       title: titleOf(batch),
       text: [

@@ -1,6 +1,7 @@
 import { grouped } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -26,7 +27,8 @@ export const configsReplaced: Rule = {
         (write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && !resetting.has(write) && !hasKnownOverrides(write, cluster),
       );
     const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
-    for (const writes of grouped(blind, (write) => [write.client.serial, write.principal, write.resource.type, keysOf(write)])) {
+    const senderOf = ({ server, client, principal }: ConfigWrite) => [clusterIdOf(cluster, server), client.serial, principal];
+    for (const writes of grouped(blind, (write) => [senderOf(write), write.resource.type, keysOf(write)])) {
       const [first] = writes;
       yield {
         ...writeFinding(cluster, writes, keysOf(first)),

@@ -27,7 +27,7 @@ export const configsReset: Rule = {
   },
   *find(cluster) {
     const resets = alterations(cluster).filter(({ op, from, to }) => op === 'RESET' && !isSameValue(from.value, to.value));
-    for (const { changes, parts } of batches(resets)) {
+    for (const { changes, parts } of batches(cluster, resets)) {
       const [first] = changes;
       const named = changes.flatMap(({ by, key }) => (key === first.key ? (by?.edits ?? []) : []));
       const isCut = changes.some((change) => cutsRetention(change, cluster));

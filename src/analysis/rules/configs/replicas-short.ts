@@ -20,7 +20,7 @@ export const replicasShort: Rule = {
     action: 'Add replicas. Lower min.insync.replicas instead only if fewer copies of acknowledged records are acceptable.',
   },
   *find(cluster) {
-    for (const alike of grouped(shortTopics(cluster), ({ replicas, required }) => [replicas, required.value])) {
+    for (const alike of grouped(shortTopics(cluster), ({ topic, replicas, required }) => [topic.clusterId, replicas, required.value])) {
       const [{ resource, topic, server, replicas, required }] = alike;
       const topics = alike.map(({ topic }) => topic);
       const isOneSource = alike.every((each) => each.required.source === required.source);

@@ -21,7 +21,10 @@ export const retentionCut: Rule = {
       'default.',
   },
   *find(cluster) {
-    for (const batch of batches(alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster)))) {
+    for (const batch of batches(
+      cluster,
+      alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster)),
+    )) {
       const { changes } = batch;
       yield {
         ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),

@@ -24,7 +24,7 @@ export const safetyLowered: Rule = {
     const notReset = alterations(cluster).filter(({ op }) => op !== 'RESET');
     for (const [risk, risky] of indexed(notReset, (change) => riskOf(change, cluster))) {
       if (risk === null) continue;
-      for (const batch of batches(risky)) {
+      for (const batch of batches(cluster, risky)) {
         const { changes } = batch;
         yield {
           ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),

@@ -3,6 +3,7 @@ import { type Message, message, messageText, plain } from '../../../contract/mes
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -90,6 +91,7 @@ function mismatches(cluster: Cluster) {
       const differences = [...configDifferences(first, cluster), ...layoutDifferences(first, cluster)];
       if (differences.length === 0) continue;
       const id = [
+        clusterIdOf(cluster, first.server),
         first.client.serial,
         first.errorCode,
         differences.map(({ sentence, losesRecords }) => [messageText(sentence), losesRecords]),

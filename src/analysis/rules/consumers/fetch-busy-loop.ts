@@ -1,6 +1,7 @@
 import { grouped, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
@@ -25,9 +26,10 @@ export const fetchBusyLoop: Rule = {
     routineWhen: 'Never, though one such consumer does little harm. A long poll returns records just as quickly.',
     action: 'Set fetch.min.bytes to at least 1. Set fetch.max.wait.ms (fetch.wait.max.ms in librdkafka) to 100 or more.',
   },
-  *find({ fetchers }) {
-    const loops = fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
-    for (const same of grouped(loops, ({ minBytes, maxWaitMs, waitKey }) => [minBytes, maxWaitMs, waitKey])) {
+  *find(cluster) {
+    const loops = cluster.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
+    const keyOf = ({ origin, minBytes, maxWaitMs, waitKey }: Loop) => [clusterIdOf(cluster, origin.server), minBytes, maxWaitMs, waitKey];
+    for (const same of grouped(loops, keyOf)) {
       const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
       if (isLasting || faultySetting(same[0]) !== null) yield describe(same);
     }

@@ -1,6 +1,7 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
@@ -26,11 +27,11 @@ export const producerBacklog: Rule = {
       'delivery.timeout.ms is set lower than linger.ms plus request.timeout.ms.',
   },
   causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkCauses, 'answers-slow'],
-  *find({ producers }) {
-    const backlogs = [...producers.senders.values()]
+  *find(cluster) {
+    const backlogs = [...cluster.producers.senders.values()]
       .flatMap((sender) => backlogOf(sender) ?? [])
       .sort((one, other) => other.growth - one.growth);
-    for (const same of grouped(backlogs, ({ origin }) => origin.client.id)) {
+    for (const same of grouped(backlogs, ({ origin }) => [clusterIdOf(cluster, origin.server), origin.client.id])) {
       const [{ origin, growth, from, onset, peak, end, latest }] = same;
       const clients = unique(same, (each) => each.origin.client);
       const effect = message`${say.clients(clients)} built up a backlog`;

@@ -27,7 +27,11 @@ export const producerStopped: Rule = {
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   *find(cluster) {
-    for (const group of grouped(silencesAfterErrors(cluster), ({ failure }) => [failure.origin.client.id, failure.code])) {
+    for (const group of grouped(silencesAfterErrors(cluster), ({ failure, topic }) => [
+      topic.clusterId,
+      failure.origin.client.id,
+      failure.code,
+    ])) {
       const [{ failure, topic, millis, pause }] = group;
       const clients = unique(group, (each) => each.failure.latest.client);
       const topics = unique(group, (each) => each.topic);

@@ -20,7 +20,11 @@ export const recordsDuplicated: Rule = {
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
   *find(cluster) {
-    for (const group of grouped(duplicatesOf(cluster), ({ retry, isProven }) => [retry.origin.client.id, isProven])) {
+    for (const group of grouped(duplicatesOf(cluster), ({ retry, isProven }) => [
+      retry.topic.clusterId,
+      retry.origin.client.id,
+      isProven,
+    ])) {
       const [{ original, retry, isProven }] = group;
       const { origin, errorCode } = original;
       const topics = unique(group, (each) => each.retry.topic);

@@ -24,7 +24,12 @@ export const timestampsSkewed: Rule = {
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
   *find(cluster) {
-    for (const group of grouped(skewedRecordsOf(cluster), (each) => [each.origin.client.id, unitOf(each), isAhead(each)])) {
+    for (const group of grouped(skewedRecordsOf(cluster), (each) => [
+      each.topic.clusterId,
+      each.origin.client.id,
+      unitOf(each),
+      isAhead(each),
+    ])) {
       const [first] = group;
       const { origin, timestamp } = first;
       const unit = unitOf(first);
