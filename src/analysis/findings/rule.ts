@@ -66,6 +66,8 @@ export type Sentences = readonly (Message | false | null | undefined)[];
  */
 export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'principal' | 'resourceTypeName' | 'resourceName'> {
   readonly server?: Server;
+  /** Set by clusters.ts, not by rules. */
+  readonly clusterId?: string;
   /** What was observed, in about a dozen words. */
   readonly title: Message;
   /** The facts first, then the cause, worded only as firmly as the evidence allows. */

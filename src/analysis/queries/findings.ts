@@ -2,6 +2,7 @@ import { argumentsOf, withCommand } from '../../base/text/filter-words.ts';
 import { messageText, withMessages } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
+import { withCluster } from '../findings/clusters.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
@@ -20,11 +21,9 @@ export interface Found {
 
 /** Runs the rules on the whole capture, and returns the findings that match the filter: the worst first, each symptom after its cause. */
 export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
-  const all = link(
-    rules.flatMap((rule) =>
-      Array.from(rule.find(scope.cluster), (finding) => ({ rule, finding: withConfigValues(scope.cluster, finding) })),
-    ),
-  );
+  const { cluster } = scope;
+  const completed = (finding: Finding) => withCluster(cluster, withConfigValues(cluster, finding));
+  const all = link(rules.flatMap((rule) => Array.from(rule.find(cluster), (finding) => ({ rule, finding: completed(finding) }))));
   const ids = new Map(all.map((linked, index) => [linked, `f${index + 1}`]));
   const chosen = chosenFindings(all, scope);
   return all
@@ -53,11 +52,12 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
     });
 }
 
-function optionalMembers({ client, server, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
+function optionalMembers({ client, server, clusterId, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
   const members = {
     client,
     server: server?.address,
     serverName: server?.name ?? undefined,
+    clusterId,
     clientId,
     principal,
     resourceTypeName,

@@ -1,0 +1,27 @@
+import { message, typed } from '../../contract/message.ts';
+import { clusterIdOf, hasSeveralClusters } from '../entities/brokers.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Finding } from './rule.ts';
+import * as say from './say.ts';
+
+/**
+ * Where a capture has several clusters, returns the finding with a sentence that names its clusters, and with its `clusterId` if it has
+ * only one. A finding that names clusters itself, or whose cluster the capture doesn't show, is returned as it is.
+ */
+export function withCluster(cluster: Cluster, finding: Finding): Finding {
+  if (!hasSeveralClusters(cluster) || namesCluster(finding)) return finding;
+  const { brokers = [], topics = [], groups = [], servers = [] } = finding.about;
+  const ids = new Set([
+    ...[...brokers, ...topics, ...groups].map(({ clusterId }) => clusterId),
+    ...[finding.server ?? [], servers].flat().map((server) => clusterIdOf(cluster, server)),
+  ]);
+  const known = [...ids].filter((id) => id !== null);
+  const [clusterId] = known;
+  if (clusterId === undefined) return finding;
+  const names = message`${say.plural(known.length, 'cluster')} ${say.listed(known.map((id) => typed('cluster', id)))}`;
+  return { ...finding, text: [...finding.text, message`this concerns ${names}`], ...(ids.size === 1 && { clusterId }) };
+}
+
+function namesCluster({ text }: Finding): boolean {
+  return text.flatMap((sentence) => sentence || []).some((part) => typeof part !== 'string' && part.kind === 'cluster');
+}
