@@ -28,18 +28,11 @@ export interface Term {
   readonly name: string;
 }
 
-/** Items that a sentence only counts instead of listing. They add no text, but a filter for one of them still matches the sentence. */
-export interface Omitted {
-  readonly kind: 'omitted';
-  readonly name: '';
-  readonly parts: Message;
-}
-
 /**
  * A sentence for people (not a Kafka message), or part of one. It keeps our own words apart from values from the capture, so that
- * `--redact` can replace the values and filters can match them.
+ * `--redact` can replace the values.
  */
-export type Message = readonly (string | TypedValue | Term | Omitted)[];
+export type Message = readonly (string | TypedValue | Term)[];
 
 /** Rejects strings that aren't literals, so that a name from the capture can't enter a sentence without its kind. */
 type Part<Given> = string extends Given ? never : Given;
@@ -71,10 +64,6 @@ export function typed(kind: ValueKind, value: string, shown: string = JSON.strin
 
 export function term(kind: Term['kind'], name: string): Message {
   return [{ kind, name }];
-}
-
-export function omitted(items: readonly Message[]): Message {
-  return [{ kind: 'omitted', name: '', parts: items.flat().filter((part) => typeof part !== 'string') }];
 }
 
 export function messageText(parts: Message, show: (value: TypedValue) => string = ({ shown }) => shown): string {

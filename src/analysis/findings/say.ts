@@ -1,7 +1,7 @@
 import { indexed, unique } from '../../base/collections.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
-import { type Message, message, messageText, omitted, plain, term, typed } from '../../contract/message.ts';
+import { type Message, message, messageText, plain, term, typed } from '../../contract/message.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
@@ -70,7 +70,7 @@ export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
   const names = byId.map((same) => {
     const hosts = unique(same, (each) => each.host).map(host);
     const { id } = same[0];
-    const where = hosts.length > 2 ? message`${hosts.length} hosts${omitted(hosts)}` : listed(hosts);
+    const where = hosts.length > 2 ? message`${hosts.length} hosts` : listed(hosts);
     if (!id) return message`(no id) on ${where}`;
     return DEFAULT_ID.test(id) || (hosts.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
   });
@@ -174,10 +174,7 @@ export function bytes(count: number): Message {
 export function listed(items: readonly Message[]): Message {
   if (items.length === 1) return items[0] as Message;
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
-  const shown =
-    all.length > MAX_LISTED + 1
-      ? [...all.slice(0, MAX_LISTED), message`${all.length - MAX_LISTED} more${omitted(all.slice(MAX_LISTED))}`]
-      : all;
+  const shown = all.length > MAX_LISTED + 1 ? [...all.slice(0, MAX_LISTED), message`${all.length - MAX_LISTED} more`] : all;
   return shown.flatMap((item, index) => [index === 0 ? '' : index === shown.length - 1 ? ' and ' : ', ', ...item]);
 }
 
