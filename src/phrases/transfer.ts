@@ -83,7 +83,8 @@ const SCANNED_PARTITIONS = 8;
 /** The partitions of a transfer, in order of first appearance. Lookups use a linear search for a few partitions, and an index for many. */
 export class Partitions {
   readonly all: PartitionTransfer[] = [];
-  #index: Map<string, PartitionTransfer> | null = null;
+  /** By topic and partition. */
+  #index: Map<string, Map<number, PartitionTransfer>> | null = null;
 
   find(topic: string, partition: number): PartitionTransfer | undefined {
     const { all } = this;
@@ -96,8 +97,15 @@ export class Partitions {
   }
 
   #findInIndex(topic: string, partition: number): PartitionTransfer | undefined {
-    this.#index ??= new Map(this.all.map((each) => [`${each.partition} ${each.topic}`, each]));
-    return this.#index.get(`${partition} ${topic}`);
+    if (this.#index === null) for (const entry of this.all) this.#addToIndex(entry);
+    return this.#index?.get(topic)?.get(partition);
+  }
+
+  #addToIndex(entry: PartitionTransfer): void {
+    this.#index ??= new Map();
+    const ofTopic = this.#index.get(entry.topic);
+    if (ofTopic === undefined) this.#index.set(entry.topic, new Map([[entry.partition, entry]]));
+    else ofTopic.set(entry.partition, entry);
   }
 
   ensure(topic: string, partition: number): PartitionTransfer {
@@ -119,7 +127,7 @@ export class Partitions {
       errorCode: null,
     };
     this.all.push(entry);
-    this.#index?.set(`${partition} ${topic}`, entry);
+    if (this.#index !== null) this.#addToIndex(entry);
     return entry;
   }
 }
