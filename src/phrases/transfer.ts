@@ -79,6 +79,13 @@ const NOTABLE_AGE_MILLIS = 1000;
 /** A Fetch with a shorter maximum wait is busy polling rather than a long poll, so its settings are shown. */
 const SHORT_WAIT_MILLIS = 100;
 const SCANNED_PARTITIONS = 8;
+/** The usual settings are constants, because `trace` looks up each Produce by them, and a string that was just built is slow to hash. */
+const ACKS_ALL_SETTINGS = {
+  '': 'acks=all',
+  idempotent: 'acks=all, idempotent',
+  'not idempotent': 'acks=all, not idempotent',
+  transactional: 'acks=all, transactional',
+};
 
 /** The partitions of a transfer, in order of first appearance. Lookups use a linear search for a few partitions, and an index for many. */
 export class Partitions {
@@ -192,7 +199,7 @@ function produced(
 ): Transfer {
   const partitions = new Partitions();
   const batching = new Batching();
-  let mode = '';
+  let mode: keyof typeof ACKS_ALL_SETTINGS = '';
   let age: Transfer['age'] = null;
   const now = exchange.request.first.seconds * 1e3 + exchange.request.first.nanos / 1e6;
   eachPartition(asked, partitions, say, (entry, { records }) => {
@@ -216,7 +223,7 @@ function produced(
     entry.first = offset;
     entry.next = offset + (entry.records || 1);
   });
-  const settings = clauses(asked.acks === -1 ? 'acks=all' : Boolean(asked.acks) && `acks=${asked.acks}`, mode);
+  const settings = asked.acks === -1 ? ACKS_ALL_SETTINGS[mode] : clauses(Boolean(asked.acks) && `acks=${asked.acks}`, mode);
   const throttleMillis = answered?.throttleTimeMs ?? 0;
   return {
     kind: 'produce',

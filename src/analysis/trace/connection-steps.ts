@@ -15,7 +15,7 @@ import { type ConnectionEvent, connectionEventEntry, type Entry, mergeRules } fr
 /** Long enough for a TLS handshake and a failed login, but too short for real work. */
 const BRIEF_MILLIS = 2000;
 
-const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'OffsetCommit');
+const memberApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
 interface Request extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
   readonly first: PacketPosition;
@@ -49,7 +49,7 @@ export class ConnectionHistory {
     if (isClosed(reason)) this.pending ??= this.last;
     this.followsGap = reason === 'gap' || reason === 'snaplen';
     this.hasWorked ||= apiKey !== FIND_COORDINATOR && mergeRule !== mergeRules.setup && mergeRule !== mergeRules.background;
-    this.isOfMember ||= memberApis.has(apiKey) || heartbeatApis.has(apiKey);
+    this.isOfMember ||= transfer === null ? memberApis.has(apiKey) || heartbeatApis.has(apiKey) : transfer.kind === 'commit';
     this.isAdmin &&= transfer === null && mergeRule.kind !== 'error' && mergeRule !== mergeRules.run && !memberApis.has(apiKey);
     if (apiKey === API_VERSIONS && reason === null) this.software ||= description?.request.text ?? '';
   }

@@ -15,6 +15,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import { hasSeveralClusters } from '../entities/brokers.ts';
 import { isAfter } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
@@ -200,9 +201,10 @@ export class Tracer {
     const previous = traced.client;
     // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
     const client = sender.id === null && previous !== null ? previous.client : sender;
+    const { filter, cluster } = this.scope;
+    if (previous?.client === client && !hasSeveralClusters(cluster)) return previous;
     const known = this.#byClient.get(server, client);
     if (known === previous) return known;
-    const { filter, cluster } = this.scope;
     const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(client.id) !== false;
     if (!isWanted && previous?.client === client) return previous;
     const current = known ?? {
