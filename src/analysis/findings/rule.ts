@@ -13,7 +13,7 @@ import type { Client, Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NamedResource } from '../model/errors.ts';
 import type { Server } from '../model/server.ts';
-import type { Evidence } from './evidence.ts';
+import { type Evidence, requestsLike } from './evidence.ts';
 import type { Harm } from './harm.ts';
 
 // Defines rules and findings. The other files of this folder are what all rules use:
@@ -109,6 +109,26 @@ export function sentBy({ client, endpoint, server, principal }: Origin): Pick<Fi
 export function aboutResource(resource: AnyResource): Pick<Finding, 'resourceTypeName' | 'resourceName'> {
   const { typeName, name } = namedResource(resource);
   return { resourceTypeName: typeName, resourceName: name };
+}
+
+/** What a rule must say of a finding that is built from requests, and what it may say differently. */
+type OwnFields = Pick<Finding, 'title' | 'text'> & Partial<Finding> & { readonly resource?: AnyResource };
+
+/**
+ * A finding about requests. Unless `fields` say otherwise, it counts them, lasts as long as they do, is about their clients, names the
+ * sender of the first, and suggests a command that lists requests like the first.
+ */
+export function findingFrom(origins: readonly Origin[], { resource, about, ...fields }: OwnFields): Finding {
+  const first = origins[0] as Origin;
+  return {
+    count: origins.length,
+    ...spanOf(origins),
+    ...sentBy(first),
+    ...(resource && aboutResource(resource)),
+    evidence: requestsLike(first),
+    ...fields,
+    about: { clients: unique(origins, ({ client }) => client), ...about },
+  };
 }
 
 /** Servers with their brokers, for a finding's `about`. */

@@ -6,8 +6,7 @@ import type { AnyResource } from '../../entities/resources.ts';
 import { spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
-import { requestsLike } from '../evidence.ts';
-import { type About, aboutResource, type Finding, type Sentences, sentBy } from '../rule.ts';
+import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { grantMessage, patternMessage } from './acl-sentences.ts';
 import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
@@ -29,19 +28,15 @@ export function operationFindings(cluster: Cluster, operations: readonly Operati
 
 /** The finding for operations of one client in one cluster. */
 export function operationFinding(operations: NonEmpty<Operation>): Finding {
-  const [first] = operations;
-  const { origin } = first;
-  return {
+  const origins = operations.map(({ origin }) => origin);
+  return findingFrom(origins, {
     title: operationTitle(operations),
     text: operationSentences(operations),
     about: aboutOperations(operations),
-    count: operations.length,
-    ...spanOf(operations.map((each) => each.origin.first)),
-    ...sentBy(origin),
-    ...aboutResource(resourceOfOperation(first)),
-    evidence: requestsLike(origin),
+    ...spanOf(origins.map(({ first }) => first)),
+    resource: resourceOfOperation(operations[0]),
     subjects: operations.flatMap((each) => ('topic' in each ? [each, each.origin.first, each.topic] : [])),
-  };
+  });
 }
 
 export function resourceOfOperation(operation: Operation): AnyResource {

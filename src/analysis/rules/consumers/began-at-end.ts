@@ -2,7 +2,7 @@ import { grouped, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { type GroupStart, groupStartsOf } from '../../entities/positions.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
 import { isAfter, spanOf } from '../../instants.ts';
@@ -40,19 +40,18 @@ function skipsRecords(cluster: Cluster, start: GroupStart): boolean {
 function describe(starts: NonEmpty<GroupStart>): Finding {
   const [start] = starts;
   const { topic } = start;
+  const origins = starts.map(({ origin }) => origin);
   const partitions = starts.map((each) => each.partition);
   const about = { ...aboutConsumers(starts), topics: [topic] };
-  return {
+  return findingFrom(origins, {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
     text: [
       message`${fullNames(starts)} had no committed offset in ${say.partitions(partitions)}`,
       message`reading began at the end of the log (auto.offset.reset), so the earlier records were skipped`,
     ],
     about,
-    count: starts.length,
-    ...spanOf(starts.map(({ origin }) => origin.last)),
-    ...sentBy(start.origin),
-    ...aboutResource(topic),
+    ...spanOf(origins.map(({ last }) => last)),
+    resource: topic,
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: about.clients },
-  };
+  });
 }

@@ -2,7 +2,7 @@ import { grouped, maxOf, type NonEmpty, sumOf } from '../../../base/collections.
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type OccurrenceCount } from '../../model/fetchers.ts';
@@ -49,23 +49,22 @@ function faultySetting({ minBytes, maxWaitMs, waitKey }: Loop): Message | null {
 }
 
 function describe(same: NonEmpty<Loop>): Finding {
-  const clients = same.map(({ origin }) => origin.client);
+  const origins = same.map(({ origin }) => origin);
+  const clients = origins.map(({ client }) => client);
   const count = sumOf(same, (loop) => loop.count);
   const { first, last } = spanOf(same);
   const setting = faultySetting(same[0]);
-  return {
+  return findingFrom(origins, {
     title: message`${clientOrCount(clients)} sent ${say.counted(count, 'Fetch request')} in a busy loop`,
     text: [
       message`${say.clients(clients)} fetched in a busy loop and got ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
       setting && message`the broker does not wait for records because ${setting}`,
     ],
-    about: { clients },
     count,
     first,
     last,
-    ...sentBy(same[0].origin),
     evidence: { view: 'lines', apis: [FETCH], clients },
-  };
+  });
 }
 
 function waitKeyOf(isLibrdkafka: boolean | null): string {

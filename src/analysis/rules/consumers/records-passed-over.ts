@@ -3,7 +3,7 @@ import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../../protocol/schema/error-codes.ts';
 import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
-import { aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule, type Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { readerKey } from '../../inference/consumers/consumers.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
@@ -74,18 +74,19 @@ function describe(jumps: NonEmpty<Jump>): Finding {
   // Offsets also count transaction markers and compacted records, so the sentence says "up to".
   const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
   const effect = message`${fullNames(jumps)} ${did} in ${where}`;
-  return {
-    title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
-    text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
-    about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
-    count: jumps.length,
-    ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
-    ...sentBy(origin),
-    ...aboutResource(topic),
-    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
-    harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
-    subjects: [topic.likely],
-  };
+  return findingFrom(
+    jumps.map((each) => each.origin),
+    {
+      title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
+      text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
+      about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
+      ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
+      resource: topic,
+      evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
+      harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
+      subjects: [topic.likely],
+    },
+  );
 }
 
 function reasons(jumps: NonEmpty<Jump>): Sentences {

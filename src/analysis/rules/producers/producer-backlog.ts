@@ -2,7 +2,7 @@ import { grouped, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { riseOf } from '../../inference/trend.ts';
@@ -33,26 +33,24 @@ export const producerBacklog: Rule = {
       .sort((one, other) => other.growth - one.growth);
     for (const same of grouped(backlogs, ({ origin }) => [clusterIdOf(cluster, origin.server), origin.client.id])) {
       const [{ origin, growth, from, onset, peak, end, latest }] = same;
-      const clients = unique(same, (each) => each.origin.client);
+      const origins = same.map((each) => each.origin);
+      const clients = unique(origins, ({ client }) => client);
       const effect = message`${say.clients(clients)} built up a backlog`;
-      yield {
+      yield findingFrom(origins, {
         title: message`records of ${say.client(origin.client)} waited up to ${say.duration(growth)} longer than before`,
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
           end && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
         ],
-        about: { clients },
-        count: same.length,
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),
         last: instantAt((end ?? latest).time),
-        ...sentBy(origin),
         proof: origin.first,
         evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
         harm: end ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
         subjects: clients,
-      };
+      });
     }
   },
 };

@@ -3,8 +3,7 @@ import { message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
-import { requestsLike } from '../../findings/evidence.ts';
-import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
+import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
@@ -33,26 +32,24 @@ export const producerStopped: Rule = {
       failure.code,
     ])) {
       const [{ failure, topic, millis, pause }] = group;
-      const clients = unique(group, (each) => each.failure.latest.client);
+      const origins = group.map((each) => each.failure.latest);
+      const clients = unique(origins, ({ client }) => client);
       const topics = unique(group, (each) => each.topic);
       const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
-      yield {
+      yield findingFrom(origins, {
         title: message`${say.client(failure.latest.client)} stopped producing after ${say.error(failure.code)}`,
         text: [
           message`${effect} after ${say.error(failure.code)}`,
           message`it sent no Produce request there in the last ${say.duration(millis)} of the capture`,
           message`before the error, its longest pause was about ${say.duration(pause)}`,
         ],
-        about: { topics, clients, errors: [failure.code] },
-        count: group.length,
+        about: { topics, errors: [failure.code] },
         first: failure.last,
         last: cluster.capture.end,
-        ...sentBy(failure.latest),
-        ...aboutResource(topic),
-        evidence: requestsLike(failure.latest),
+        resource: topic,
         harm: { kind: 'blocked', clients: clients.length, millis, effect },
         subjects: clients,
-      };
+      });
     }
   },
 };

@@ -1,11 +1,10 @@
 import { grouped, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
-import { requestsLike } from '../../findings/evidence.ts';
-import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
+import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { elapsed, spanOf } from '../../instants.ts';
+import { elapsed } from '../../instants.ts';
 
 export const recordsDuplicated: Rule = {
   code: 'records-duplicated',
@@ -28,14 +27,15 @@ export const recordsDuplicated: Rule = {
       const [{ original, retry, isProven }] = group;
       const { origin, errorCode } = original;
       const topics = unique(group, (each) => each.retry.topic);
-      const clients = unique(group, (each) => each.retry.origin.client);
+      const origins = group.flatMap((each) => [each.original.origin, each.latest]);
+      const clients = origins.map(({ client }) => client);
       const records = sumOf(group, (each) => each.records);
       const batches = sumOf(group, (each) => each.batches);
       const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(records, 'record')} twice to ${say.topics(topics)}`;
       const after = errorCode ? say.error(errorCode) : say.duration(elapsed(origin.first, retry.origin.first));
       const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
       const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);
-      yield {
+      yield findingFrom(origins, {
         title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.counted(records, 'duplicate record')}`,
         text: [
           effect,
@@ -44,15 +44,12 @@ export const recordsDuplicated: Rule = {
             ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
             : message`the capture shows an acknowledgment only for the retry`,
         ],
-        about: { topics, clients, errors: errorCode ? [errorCode] : [] },
+        about: { topics, errors: errorCode ? [errorCode] : [] },
         count: records,
-        ...spanOf(group.flatMap((each) => [each.original.origin, each.latest])),
-        ...sentBy(origin),
-        ...aboutResource(retry.topic),
-        evidence: requestsLike(origin),
+        resource: retry.topic,
         harm: isProven ? { kind: 'data-at-risk', count: records, effect } : null,
         subjects: [origin.client, origin.server],
-      };
+      });
     }
   },
 };

@@ -1,10 +1,8 @@
 import { grouped, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { skewedRecordsOf } from '../../entities/producers.ts';
-import { requestsLike } from '../../findings/evidence.ts';
-import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
+import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { spanOf } from '../../instants.ts';
 import { isSkewed, type SkewedRecords, skewOf } from '../../model/producers.ts';
 
 const WRONG_UNITS = [
@@ -35,13 +33,14 @@ export const timestampsSkewed: Rule = {
       const unit = unitOf(first);
       const records = sumOf(group, (each) => each.records);
       const topics = unique(group, (each) => each.topic);
-      const clients = unique(group, (each) => each.origin.client);
+      const origins = group.flatMap((each) => [each.origin, each.latest]);
+      const clients = origins.map(({ client }) => client);
       const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
       const skew = say.duration(Math.abs(skewOf(origin, timestamp)));
       const wrongDate = isAhead(first) ? 'far in the future' : 'in 1970';
       // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
       const isLost = unit === 'seconds' && group.some(({ isDeleted }) => isDeleted);
-      yield {
+      yield findingFrom(origins, {
         title: message`${say.client(origin.client)} wrote timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
         text: [
           unit
@@ -51,14 +50,11 @@ export const timestampsSkewed: Rule = {
           isLost && message`retention counts from the timestamp, and has already deleted some of these records`,
           isLost && message`the log start offset has passed them`,
         ],
-        about: { topics, clients },
+        about: { topics },
         count: records,
-        ...spanOf(group.flatMap((each) => [each.origin, each.latest])),
-        ...sentBy(origin),
-        ...aboutResource(first.topic),
-        evidence: requestsLike(origin),
+        resource: first.topic,
         harm: isLost ? { kind: 'records-lost', count: records } : null,
-      };
+      });
     }
   },
 };

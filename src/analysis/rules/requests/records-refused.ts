@@ -5,13 +5,13 @@ import { connectionOf } from '../../entities/connections.ts';
 import { unacknowledgedWrites } from '../../entities/producers.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { atServers, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { briefClients } from '../../findings/wording/resources.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
-import { elapsed, spanOf } from '../../instants.ts';
+import { elapsed } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import {
@@ -100,18 +100,15 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<Close>): Finding {
   const { brokers } = atServers(cluster, servers);
   const connections = say.counted(closes.length, 'connection');
   const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
-  return {
+  return findingFrom(origins, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
     text: [
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
       message`${closer} closed the connection right after such a Produce ${say.times(closes.length)}`,
       message`the records were probably refused and are lost, since a broker has no other way to report an error with acks=0`,
     ],
-    about: { brokers, servers, topics, clients },
-    count: closes.length,
-    ...spanOf(origins),
-    ...sentBy(origin),
+    about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },
     harm: { ...blockedDuring(origins), kind: 'records-refused' },
-  };
+  });
 }

@@ -1,10 +1,9 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { elapsed, spanOf } from '../../instants.ts';
@@ -47,20 +46,18 @@ function detect(cluster: Cluster): AutoCreation[] {
 function describe(created: NonEmpty<AutoCreation>): Finding {
   const [{ topic, origin }] = created;
   const topics = created.map((each) => each.topic);
+  const origins = created.map((each) => each.origin);
   const isOne = topics.length === 1;
   const missing = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
-  return {
+  return findingFrom(origins, {
     title: message`Metadata was requested for ${missing}, which then appeared`,
     text: [
       message`${say.actor(origin)} asked for the metadata of ${say.topics(topics)}, which did not exist`,
       message`${isOne ? 'the topic' : 'each topic'} existed within seconds, so a broker probably auto-created it (${say.configKey(AUTO_CREATE)})`,
     ],
-    about: { topics, clients: [origin.client], configKeys: [AUTO_CREATE] },
+    about: { topics, configKeys: [AUTO_CREATE] },
     showValuesOf: [AUTO_CREATE],
-    count: created.length,
-    ...spanOf(created.map((each) => each.origin.last)),
-    ...sentBy(origin),
-    ...aboutResource(topic),
-    evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
-  };
+    ...spanOf(origins.map(({ last }) => last)),
+    resource: topic,
+  });
 }
