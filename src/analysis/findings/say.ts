@@ -77,6 +77,27 @@ export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
   return message`${plural(byId.length, 'client')} ${listed(names)}`;
 }
 
+/** For titles that have no room for a second name: `client "a"`, `3 clients`. */
+export function clientOrCount(all: readonly Client[]): Message {
+  const [first, ...others] = new Set(all);
+  return first && others.length === 0 ? client(first) : counted(others.length + 1, 'client');
+}
+
+/** For titles: `client "a"`, `client "a" and 9 other clients`. */
+export function clientsInBrief(all: readonly Client[]): Message {
+  const [first, ...others] = new Set(all);
+  if (first === undefined) return [];
+  if (first.id && others.length > 0 && others.every(({ id }) => id === first.id))
+    return message`client ${clientId(first.id)} on ${others.length + 1} hosts`;
+  if (first.id && others.length > 0) return firstAndCount(message`client ${clientId(first.id)}`, others.length + 1, 'client');
+  return first.id ? client(first) : firstAndCount(message`host ${host(first.host)}`, others.length + 1, 'client');
+}
+
+/** `topic "a" and 9 other topics` */
+export function firstAndCount(first: Message, count: number, noun: string): Message {
+  return count > 1 ? message`${first} and ${number(count - 1)} other ${plural(count - 1, noun)}` : first;
+}
+
 /** Who changed something: `client "terraform" (User:ops)`. A client can choose any id, so the principal is added whenever it is known. */
 export function actor({
   client: sender,

@@ -60,42 +60,7 @@ export function aboutOperations(operations: NonEmpty<Operation>): About {
 
 /** What happened, without who did it: `topic "orders" was deleted`. If the operations are of several kinds, it describes the first kind. */
 export function operationTitle(operations: NonEmpty<Operation>): Message {
-  const [first] = operations;
-  const alike = operations.filter(({ kind }) => kind === first.kind);
-  const { brief: target, count } = resourcesOf(alike.map(resourceOfOperation));
-  switch (first.kind) {
-    case 'topic-created':
-      return message`${target} ${count === 1 ? 'was' : 'were'} created`;
-    case 'topic-deleted':
-    case 'group-deleted':
-      return message`${target} ${count === 1 ? 'was' : 'were'} deleted`;
-    case 'records-deleted':
-      return message`records of ${target} were deleted`;
-    case 'unclean-election':
-      return message`an unclean leader election was forced for ${target}`;
-    case 'preferred-election':
-      return message`the preferred leaders of ${target} were elected`;
-    case 'reassigned':
-      return message`partitions of ${target} were reassigned`;
-    case 'reassignment-cancelled':
-      return message`the reassignment of ${target} was cancelled`;
-    case 'partitions-added':
-      return message`partitions were added to ${target}`;
-    case 'offsets-set':
-    case 'offsets-deleted':
-      return message`the offsets of ${target} were ${first.kind === 'offsets-set' ? 'reset' : 'deleted'}`;
-    case 'acl-created':
-    case 'acl-deleted': {
-      const where = count === 1 ? patternMessage(first.acl) : target;
-      const what = alike.length === 1 ? message`an ACL on ${where} was` : message`ACLs on ${where} were`;
-      return message`${what} ${first.kind === 'acl-created' ? 'created' : 'deleted'}`;
-    }
-    case 'quota':
-      if (alike.length > 1) return message`client quotas were changed ${say.times(alike.length)}`;
-      return message`quota ${plain(first.key)} was ${first.value === null ? 'removed' : 'set'} for ${quotaEntityMessage(first.entity.slice(0, 2))}`;
-    default:
-      return message`the password of ${target} was ${first.kind === 'credential-set' ? 'set' : 'deleted'}`;
-  }
+  return phrasesOf(operations.filter(({ kind }) => kind === operations[0].kind) as NonEmpty<Operation>).title;
 }
 
 function operationSentences(operations: NonEmpty<Operation>): Sentences {
@@ -105,7 +70,7 @@ function operationSentences(operations: NonEmpty<Operation>): Sentences {
   const others = actions.slice(described.length).flat().length;
   return [
     ...described.flatMap((alike, index) => [
-      message`${index === 0 ? say.actor(origin) : 'the client also'} ${actionMessage(alike)}`,
+      message`${index === 0 ? say.actor(origin) : 'the client also'} ${phrasesOf(alike).predicate}`,
       'topics' in alike[0] && alike[0].moved && moveSentence(alike[0].moved),
     ]),
     others > 0 && message`the client made ${say.number(others)} more such changes`,
@@ -127,46 +92,63 @@ function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Mess
 
 /** The predicate of a sentence about an operation: `deleted topic "orders"`. */
 export function operationMessage(_cluster: Cluster, operation: Operation): Message {
-  return actionMessage([operation]);
+  return phrasesOf([operation]).predicate;
 }
 
-/** The predicate for several operations that differ only in their topics or groups. */
-function actionMessage(alike: NonEmpty<Operation>): Message {
+/** The phrases for operations of one kind. `predicate` requires that they differ only in their topics or groups. */
+function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; readonly predicate: Message } {
   const [action] = alike;
-  const targets = resourcesOf(alike.map(resourceOfOperation)).listed;
+  const { brief, listed, count } = resourcesOf(alike.map(resourceOfOperation));
+  const phrases = (title: Message, predicate: Message) => ({ title, predicate });
   switch (action.kind) {
     case 'topic-created':
-      return message`created ${targets}`;
     case 'topic-deleted':
-    case 'group-deleted':
-      return message`deleted ${targets}`;
+    case 'group-deleted': {
+      const verb = action.kind === 'topic-created' ? 'created' : 'deleted';
+      return phrases(message`${brief} ${count === 1 ? 'was' : 'were'} ${verb}`, message`${verb} ${listed}`);
+    }
     case 'records-deleted':
-      return message`deleted records of ${targets}`;
+      return phrases(message`records of ${brief} were deleted`, message`deleted records of ${listed}`);
     case 'unclean-election':
-      return message`forced an unclean leader election for ${targets}`;
+      return phrases(message`an unclean leader election was forced for ${brief}`, message`forced an unclean leader election for ${listed}`);
     case 'preferred-election':
-      return message`elected the preferred leaders of ${targets}`;
+      return phrases(message`the preferred leaders of ${brief} were elected`, message`elected the preferred leaders of ${listed}`);
     case 'reassigned':
-      return message`reassigned partitions of ${targets}`;
+      return phrases(message`partitions of ${brief} were reassigned`, message`reassigned partitions of ${listed}`);
     case 'reassignment-cancelled':
-      return message`cancelled the reassignment of ${targets}`;
+      return phrases(message`the reassignment of ${brief} was cancelled`, message`cancelled the reassignment of ${listed}`);
     case 'partitions-added':
-      return message`increased ${targets} to ${action.count} partitions`;
+      return phrases(message`partitions were added to ${brief}`, message`increased ${listed} to ${action.count} partitions`);
     case 'offsets-set':
     case 'offsets-deleted': {
-      const topics = say.topics(action.topics);
-      return message`${action.kind === 'offsets-set' ? 'reset' : 'deleted'} the offsets of ${targets} in ${topics}`;
+      const verb = action.kind === 'offsets-set' ? 'reset' : 'deleted';
+      return phrases(
+        message`the offsets of ${brief} were ${verb}`,
+        message`${verb} the offsets of ${listed} in ${say.topics(action.topics)}`,
+      );
     }
     case 'acl-created':
-    case 'acl-deleted':
-      return message`${action.kind === 'acl-created' ? 'created an' : 'deleted the'} ACL that ${grantMessage(action.acl)}`;
-    case 'quota': {
-      const { key, value } = action;
-      return value === null
-        ? message`removed ${quotaMessage(action)}`
-        : message`set ${quotaMessage(action)} to ${quotaValueMessage({ key, value })}`;
+    case 'acl-deleted': {
+      const [verb, article] = action.kind === 'acl-created' ? (['created', 'an'] as const) : (['deleted', 'the'] as const);
+      const where = count === 1 ? patternMessage(action.acl) : brief;
+      const what = alike.length === 1 ? message`an ACL on ${where} was` : message`ACLs on ${where} were`;
+      return phrases(message`${what} ${verb}`, message`${verb} ${article} ACL that ${grantMessage(action.acl)}`);
     }
-    default:
-      return message`${action.kind === 'credential-set' ? 'set' : 'deleted'} the ${plain(action.mechanism)} password of ${targets}`;
+    case 'quota': {
+      const { entity, key, value } = action;
+      const verb = value === null ? 'removed' : 'set';
+      const title =
+        alike.length > 1
+          ? message`client quotas were changed ${say.times(alike.length)}`
+          : message`quota ${plain(key)} was ${verb} for ${quotaEntityMessage(entity.slice(0, 2))}`;
+      return phrases(
+        title,
+        message`${verb} ${quotaMessage(action)}${value === null ? '' : message` to ${quotaValueMessage({ key, value })}`}`,
+      );
+    }
+    default: {
+      const verb = action.kind === 'credential-set' ? 'set' : 'deleted';
+      return phrases(message`the password of ${brief} was ${verb}`, message`${verb} the ${plain(action.mechanism)} password of ${listed}`);
+    }
   }
 }

@@ -1,8 +1,7 @@
-import { type Message, message } from '../../../contract/message.ts';
+import type { Message } from '../../../contract/message.ts';
 import { Group } from '../../entities/groups.ts';
 import type { AnyResource } from '../../entities/resources.ts';
 import { Topic } from '../../entities/topics.ts';
-import type { Client } from '../../model/clients.ts';
 import type { About } from '../rule.ts';
 import * as say from '../say.ts';
 
@@ -26,21 +25,7 @@ export function resourcesOf(all: readonly AnyResource[]): Resources {
   return {
     count: each.length,
     listed: topics.length === each.length ? say.topics(topics) : say.listed(each),
-    brief: firstAndCount(each[0] ?? [], each.length, noun),
+    brief: say.firstAndCount(each[0] ?? [], each.length, noun),
     about: { topics, groups, resources },
   };
-}
-
-/** For titles: `client "a"`, `client "a" and 9 other clients`. */
-export function briefClients(clients: readonly Client[]): Message {
-  const [first, ...others] = new Set(clients);
-  if (first === undefined) return [];
-  if (first.id && others.length > 0 && others.every(({ id }) => id === first.id))
-    return message`client ${say.clientId(first.id)} on ${others.length + 1} hosts`;
-  if (first.id && others.length > 0) return firstAndCount(message`client ${say.clientId(first.id)}`, others.length + 1, 'client');
-  return first.id ? say.client(first) : firstAndCount(message`host ${say.host(first.host)}`, others.length + 1, 'client');
-}
-
-function firstAndCount(first: Message, count: number, noun: string): Message {
-  return count > 1 ? message`${first} and ${say.number(count - 1)} other ${say.plural(count - 1, noun)}` : first;
 }

@@ -20,7 +20,7 @@ import {
   showsUsualInterval,
   workedOnBacklog,
 } from './commit-rhythm.ts';
-import { grewAt, MARKERS, ownerOf } from './consumers.ts';
+import { grewAt, MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
 import { positionsOfGroup, startsIn } from './readers.ts';
 
 // Finds committed offsets that did not advance although records were waiting. Times are seconds since 1970, as in the model's series.
@@ -130,8 +130,8 @@ function mayStillBeStalled(cluster: Cluster, committedOffset: CommittedOffset): 
  */
 function whileWaiting(committedOffset: CommittedOffset, offset: number, since: number, to: number): Span | null {
   const end = committedOffset.log?.highWatermark;
-  if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
-  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(committedOffset) ?? to);
+  if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MAX_UNSEEN_MARKERS) return null;
+  const from = Math.max(since, end.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? knownSince(committedOffset) ?? to);
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
 }
 

@@ -17,7 +17,7 @@ import { itemsOf } from '../../model/small-index.ts';
 /** A consumer that is back within this time was just restarted or redeployed. */
 export const RESTART_SECONDS = 60;
 /** The number of offsets to allow for transaction markers, which the capture shows only if they are fetched. */
-export const MARKERS = 2;
+export const MAX_UNSEEN_MARKERS = 2;
 
 /** @deprecated Use positionsOf of entities/positions.ts. */
 export const positionsOf = derived(({ fetchers }) => fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf)));

@@ -6,7 +6,7 @@ import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { secondsOf } from '../../model/series.ts';
-import { MARKERS } from '../consumers/consumers.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { wouldShow } from '../coverage.ts';
 
 /** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
@@ -107,7 +107,7 @@ function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]
   const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
   const isDrained = (lag: CommittedOffset) => {
     const end = lag.log?.highWatermark.at(secondsOf(first)) ?? 0;
-    return (lag.committed.at(secondsOf(last)) ?? end) >= end - MARKERS;
+    return (lag.committed.at(secondsOf(last)) ?? end) >= end - MAX_UNSEEN_MARKERS;
   };
   return lags.length === 0 ? null : lags.every(isDrained);
 }

@@ -6,7 +6,6 @@ import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type OccurrenceCount } from '../../model/fetchers.ts';
-import { clientOrCount } from './shared/wording.ts';
 
 const MIN_SPINS = 100;
 /** A correctly configured client may spin for up to this long while it looks for a new leader. */
@@ -55,7 +54,7 @@ function describe(same: NonEmpty<Loop>): Finding {
   const { first, last } = spanOf(same);
   const setting = faultySetting(same[0]);
   return findingFrom(origins, {
-    title: message`${clientOrCount(clients)} sent ${say.counted(count, 'Fetch request')} in a busy loop`,
+    title: message`${say.clientOrCount(clients)} sent ${say.counted(count, 'Fetch request')} in a busy loop`,
     text: [
       message`${say.clients(clients)} fetched in a busy loop and got ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
       setting && message`the broker does not wait for records because ${setting}`,

@@ -9,7 +9,6 @@ import { spanOf } from '../../instants.ts';
 import type { Client, Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH, type OccurrenceCount } from '../../model/fetchers.ts';
-import { clientOrCount } from './shared/wording.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
 const MIN_LOSSES = 3;
@@ -87,7 +86,7 @@ function describe(cluster: Cluster, broker: Broker, losses: NonEmpty<Losses>, ca
   const clients = losses.map((each) => each.origin.client);
   const count = sumOf(losses, (each) => each.count);
   return {
-    title: message`${clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
+    title: message`${say.clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
     text: [
       message`${say.clients(clients)} got ${say.error(cause.errorCode)} ${say.times(count)} from ${say.listener(cluster, origin.server)}, and lost a fetch session each time`,
       cause.sentence,

@@ -2,7 +2,6 @@ import { unique } from '../../../base/collections.ts';
 import { message, plain, typed } from '../../../contract/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { briefClients } from '../../findings/wording/resources.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ErrorSummary, errorFinding, frequencyMessage, reasonSentences, summarize } from './shared/error-findings.ts';
@@ -39,7 +38,7 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   const finding = errorFinding(summary);
   return {
     ...finding,
-    title: message`the SASL login of ${briefClients(clients)} failed ${say.times(count)}`,
+    title: message`the SASL login of ${say.clientsInBrief(clients)} failed ${say.times(count)}`,
     text: [
       message`${refuser} refused the login of ${say.clients(clients)} ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
       credentials.length > 0 && message`the ${say.plural(clients.length, 'client')} tried to log in ${credentials}`,

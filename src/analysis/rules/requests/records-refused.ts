@@ -8,7 +8,6 @@ import { blockedDuring } from '../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
-import { briefClients } from '../../findings/wording/resources.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { elapsed } from '../../instants.ts';
@@ -69,8 +68,8 @@ function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
 
 function titleOf({ failure, clients, resources, records, count, isResent }: ErrorSummary): Message {
   const error = say.error(failure.code);
-  if (isResent) return message`${briefClients(clients)} had to split ${say.counted(count, 'batch')} after ${error}`;
-  const target = resources.count > 0 ? message`to ${resources.brief}` : message`from ${briefClients(clients)}`;
+  if (isResent) return message`${say.clientsInBrief(clients)} had to split ${say.counted(count, 'batch')} after ${error}`;
+  const target = resources.count > 0 ? message`to ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   if (records > 0) return message`Produce ${target} failed for ${say.counted(records, 'record')} with ${error}`;
   return message`Produce ${target} failed ${say.times(count)} with ${error}`;
 }

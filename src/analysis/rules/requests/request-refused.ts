@@ -4,7 +4,6 @@ import type { Failure } from '../../entities/failures.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
-import { briefClients } from '../../findings/wording/resources.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -63,7 +62,7 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   // A broker's error message about configs is specific enough to need no hint. Its message about a coordinator only repeats the error.
   const hint = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hintOf(cluster, failure, failure.last);
   const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
-  const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${briefClients(clients)}`;
+  const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   const finding = errorFinding(summary);
   return {
     ...finding,

@@ -4,7 +4,6 @@ import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage } from '../../findings/wording/acl-names.ts';
 import { explainRefusal, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
-import { briefClients } from '../../findings/wording/resources.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acls.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -65,7 +64,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
   return {
     ...finding,
-    title: message`${briefClients(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1)}`,
+    title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1)}`,
     text: [
       message`${say.listed(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
       message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.listed(acls.map(aclMessage)) : 'these requests'}`,

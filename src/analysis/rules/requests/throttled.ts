@@ -2,7 +2,6 @@ import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
-import { briefClients } from '../../findings/wording/resources.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
 
@@ -34,7 +33,7 @@ export const throttled: Rule = {
       yield {
         ...finding,
         about: { ...finding.about, clientIds: namesInQuotas(quotas, 'client-id') },
-        title: message`brokers throttled ${briefClients(clients)} for up to ${say.duration(longestThrottleMillis)}`,
+        title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
         text: [effectSentence(summary), message`the throttle time was in responses to ${say.listed(apis.map(say.api))}`, ...sentences],
       };
     }

@@ -37,7 +37,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
     /** `10 s`; `up to 10 s` for several waits. */
     duration: message`${isOne ? '' : 'up to '}${say.duration(millis)}`,
     titleBrokers: brokers.length > TITLE_BROKERS ? say.counted(brokers.length, 'broker') : say.brokers(brokers),
-    titleClients: clients.length > 1 ? say.counted(clients.length, 'client') : say.client(group[0].origin.client),
+    titleClients: say.clientOrCount(clients),
   };
   const effect = message`${isOne ? 'one ' : ''}${apis} ${say.plural(group.length, 'request')} of ${words.clients} waited ${words.duration}`;
   const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: clients.length, millis, effect } as const) : null;

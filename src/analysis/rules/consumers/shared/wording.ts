@@ -4,7 +4,6 @@ import type { Reading } from '../../../entities/positions.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import type { About } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import type { Client } from '../../../model/clients.ts';
 
 // How findings name consumers.
 
@@ -13,12 +12,6 @@ type Consumer = Pick<Reading, 'origin' | 'group'>;
 /** For titles: `group "billing"`, or `client "worker-1"` where the group isn't known. */
 export function shortName({ origin, group }: Consumer): Message {
   return group === null ? say.client(origin.client) : say.group(group);
-}
-
-/** For titles: `client "worker-1"`, `3 clients` */
-export function clientOrCount(clients: readonly Client[]): Message {
-  const [first, ...others] = new Set(clients);
-  return first && others.length === 0 ? say.client(first) : say.counted(others.length + 1, 'client');
 }
 
 /** `client "worker-1" of group "billing"`, `clients "a" and "b" of group "billing" and client "c"` */
