@@ -22,13 +22,13 @@ const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
 const FINDINGS = [...INFERENCE, 'analysis/findings/'];
 /** Only readers know the fields of messages. */
 const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
-/** Rules get brokers and hosts from entities/. They share code through the `shared/` folders, and never import each other. */
-const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers.ts', 'analysis/rules/*/shared/'];
+/** Rules get brokers and hosts from entities/. They never import each other, and share code only within their subject. */
+const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers.ts', './shared/'];
 const ANSWERS = [...RECORDS, 'analysis/', 'dissection/', 'filters/', 'redact/', 'library/'];
 
 /**
  * What the files under each path may import, besides packages and the files under the same path. The first path that matches a file
- * applies. `*` stands for one name, and `!` excludes a path.
+ * applies. `*` stands for one name, `!` excludes a path, and `./` stands for the folder of the file.
  */
 const LAYERS = {
   'base/platform/': [...BASE, 'node:'],
@@ -65,7 +65,7 @@ const LAYERS = {
   'analysis/rules/*/*.ts': RULE,
   'analysis/scope/': [...FINDINGS, 'filters/'],
   'analysis/trace/': [...FINDINGS, 'analysis/scope/', 'phrases/'],
-  'analysis/queries/': [...FINDINGS, ...NO_FIELDS, 'analysis/rules/', 'analysis/scope/', 'filters/'],
+  'analysis/queries/': [...FINDINGS, ...NO_FIELDS, 'analysis/rules/index.ts', 'analysis/scope/', 'filters/'],
   'analysis/read/': [...MODEL, 'analysis/scope/', 'analysis/trace/', 'filters/', 'dissection/interfaces.ts'],
   'analysis/*.ts': [...MODEL, '!analysis/model/'],
   'library/': ANSWERS,
@@ -81,7 +81,7 @@ function mayImport(file, target) {
   const layer = Object.keys(LAYERS).find((pattern) => matchOf(pattern, file));
   if (layer === undefined) return false;
   if (target.startsWith(matchOf(layer, file))) return true;
-  const matching = LAYERS[layer].filter((pattern) => matchOf(pattern.replace('!', ''), target));
+  const matching = LAYERS[layer].filter((pattern) => matchOf(pattern.replace('!', '').replace(/^\./, posix.dirname(file)), target));
   return matching.length > 0 && !matching.some((pattern) => pattern.startsWith('!'));
 }
 
