@@ -3,10 +3,8 @@ import { isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { GroupOffset } from '../model/offsets.ts';
-import { byTime, type Point } from '../model/series.ts';
 import type { Server } from '../model/server.ts';
-import { nextRecord } from '../model/skipped-offsets.ts';
-import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from '../model/small-index.ts';
+import { itemsOf } from '../model/small-index.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import { clusterIdOf } from './brokers.ts';
 
@@ -38,21 +36,7 @@ export function codecsText(codecs: number): string | null {
   return [...compressionTypes].flatMap(([code, name]) => ((codecs >> code) & 1 ? name.toLowerCase() : [])).join() || null;
 }
 
-/** @deprecated Use logsOf of topics.ts. */
-export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()].flatMap(itemsOf));
-
-/** A partition by the name or id of its topic. If the capture has several clusters, `server` selects one. */
-export function partitionOf(cluster: Cluster, topic: string, partition: number, server: Server): PartitionLog | undefined {
-  const logs = candidates(partitionIndex(cluster).get(cluster.topics.name(topic)), partition);
-  return logs.find((log) => log.partition === partition && clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
-}
-
-/** The partition of a committed offset, if it had traffic. */
-export function logOf(cluster: Cluster, { topic, partition, server }: CommittedOffset): PartitionLog | undefined {
-  return partitionOf(cluster, topic, partition, server);
-}
-
-/** @deprecated Use committedOffsetsOf of offsets.ts, and the lag functions there. */
+/** @deprecated Use committedOffsetsOf of offsets.ts. */
 export const committedOffsetsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
   /** The coordinator of each group; null if it had several. */
@@ -70,87 +54,10 @@ export function isInDoubt({ commits, unsettledCommits }: Counts<GroupOffset>): b
   return unsettledCommits > (commits > 0 ? 1 : 0);
 }
 
-/** The offset of the oldest record that the group has not committed. */
-export function firstUncommittedOffset(cluster: Cluster, lag: CommittedOffset): number {
-  return nextRecord(logOf(cluster, lag)?.skipped, lag.committed.value ?? 0);
-}
-
-/** The time from which both the committed offset and the high watermark are known; null if one of them never is. */
-export function knownSince(cluster: Cluster, lag: CommittedOffset): number | null {
-  const [commit, watermark] = [lag.committed.first, logOf(cluster, lag)?.highWatermark.first];
-  return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
-}
-
-/** The lag at a time. Before {@link knownSince} it returns the first known lag, so that a sum doesn't grow as partitions become known. */
-export function lagAt(cluster: Cluster, lag: CommittedOffset, time: number): number {
-  return knownLagAt(lag, logOf(cluster, lag), Math.max(time, knownSince(cluster, lag) ?? time));
-}
-
-function knownLagAt({ committed }: CommittedOffset, log: PartitionLog | undefined, time: number): number {
-  return Math.max(0, (log?.highWatermark.at(time) ?? 0) - (committed.at(time) ?? Number.POSITIVE_INFINITY));
-}
-
-/** The total lag of the given partitions at each of the given times; null for times before any lag is known. */
-export function lagSums(cluster: Cluster, lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
-  const sums = new Float64Array(times.length);
-  let earliest = Number.POSITIVE_INFINITY;
-  for (const lag of lags) {
-    const since = knownSince(cluster, lag);
-    if (since === null) continue;
-    const log = logOf(cluster, lag);
-    earliest = Math.min(earliest, since);
-    const lastChange = Math.max(lag.committed.last?.time ?? since, log?.highWatermark.last?.time ?? since);
-    const [first, last] = [knownLagAt(lag, log, since), knownLagAt(lag, log, lastChange)];
-    for (let at = 0; at < times.length; at++) {
-      const time = times[at] as number;
-      (sums[at] as number) += time <= since ? first : time >= lastChange ? last : knownLagAt(lag, log, time);
-    }
-  }
-  return times.map((time, at) => (time < earliest ? null : (sums[at] as number)));
-}
-
-/** The total lag of the given partitions, with a point at each change. */
-export function lagOverTime(cluster: Cluster, lags: readonly CommittedOffset[]): Point[] {
-  const changes: Point[] = [];
-  let sum = 0;
-  for (const lag of lags) {
-    const since = knownSince(cluster, lag);
-    if (since === null) continue;
-    const log = logOf(cluster, lag);
-    let before = knownLagAt(lag, log, since);
-    sum += before;
-    for (const { time } of [...lag.committed.points(), ...(log?.highWatermark.points() ?? [])].sort(byTime)) {
-      const now = knownLagAt(lag, log, Math.max(time, since));
-      if (time === since || now !== before) changes.push({ time, value: now - before });
-      before = now;
-    }
-  }
-  const points: Point[] = [];
-  for (const { time, value } of changes.sort(byTime)) {
-    sum += value;
-    if (points.at(-1)?.time === time) points.pop();
-    points.push({ time, value: sum });
-  }
-  return points;
-}
-
 /** Adds two counts, in which null means that the capture doesn't show the count. Null only if both are null. */
 export function plus(one: number | null, other: number | null): number | null {
   return one === null ? other : one + (other ?? 0);
 }
-
-/** By topic and partition, one log for each cluster. */
-const partitionIndex = derived((cluster) => {
-  const topics = new Map<string, SmallIndex<PartitionLog>>();
-  const keyOf = ({ partition, server }: PartitionLog) => `${partition} ${clusterIdOf(cluster, server)}`;
-  for (const traffic of cluster.traffic.topics()) {
-    const topic = cluster.topics.name(traffic.topic);
-    const all = [...itemsOf(topics.get(topic) ?? []), ...itemsOf(traffic.logs)];
-    const isAsKept = topic === traffic.topic && !topics.has(topic) && new Set(all.map(byPartition)).size === all.length;
-    topics.set(topic, isAsKept ? traffic.logs : indexOf(joined(cluster, all, keyOf, joinLogs), byPartition));
-  }
-  return topics;
-});
 
 interface OfTopic {
   readonly topic: string;

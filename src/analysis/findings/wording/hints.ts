@@ -7,14 +7,13 @@ import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import { type Failure, resolvedFailure } from '../../entities/failures.ts';
+import type { Failure } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { assignorOf } from '../../inference/groups/assignors.ts';
 import { adjacentOperations, creations } from '../../inference/requests/operations.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Failure as StoredFailure } from '../../model/errors.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import * as say from '../say.ts';
@@ -32,8 +31,11 @@ export interface Hint {
 }
 
 /** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
-export function hintOf(cluster: Cluster, failure: Failure | StoredFailure, last: PacketPosition): Hint | null {
-  const { code, origin, resource, details, broker, topic, group } = 'broker' in failure ? failure : resolvedFailure(cluster, failure);
+export function hintOf(
+  cluster: Cluster,
+  { code, origin, resource, details, broker, topic, group }: Failure,
+  last: PacketPosition,
+): Hint | null {
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(details.transactionalId !== null);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (resource === null) return null;

@@ -17,7 +17,7 @@ import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
 //   extends to when the next retransmission was due, and is used to link symptoms to the fault.
 // - Capture files that overlap in time are different capture points (`Packet.tap`), and never share TCP state. A path is described by
 //   the capture point that saw most of it. Bytes are counted once, by sequence number.
-// - A broker is blamed only for waits that the network doesn't explain. `waits` in brokers/shared/waits.ts leaves out those for which
+// - A broker is blamed only for waits that the network doesn't explain. `waits` in brokers/waits.ts leaves out those for which
 //   `faultBehind` finds a fault.
 
 /** The codes of the network findings that can delay a client, the most serious first. */
