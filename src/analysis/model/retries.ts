@@ -33,8 +33,9 @@ export class Retries<Attempt> {
     }
     run.nextSequence = sequence + records;
     run.lastOffset = baseOffset;
-    run.recent.shift();
-    run.recent.push(sequence);
+    // `push` would reserve 16 more slots in each of these many short arrays.
+    for (let at = RETAINED_BATCHES - 1; at > 0; at--) run.recent[at] = run.recent[at - 1] as number;
+    run.recent[0] = sequence;
     this.#runs.set(key, run);
     return false;
   }
