@@ -146,10 +146,13 @@ export class Topics extends PerClusterStore {
       const [{ topic, partition, from }] = all;
       yield { topic: this.name(topic), partition, states: [from, ...all.map(({ to }) => to)] };
     }
+    let topics: Map<number, string> | undefined;
     for (const [key, state] of this.#states) {
       if (state.isr.length >= state.replicas.length) continue;
-      const [topic, partition] = [this.name(key.replace(/^\S+ \d+ /, '')), Number.parseInt(key, 10)];
-      if (!changes.has(keyOf(topic, partition, state))) yield { topic, partition, states: [state] };
+      topics ??= new Map(Array.from(this.#topics.values(), ({ serial, topic }) => [serial, this.name(topic)]));
+      const [partition, serial] = key.split(' ').map(Number) as [number, number];
+      const topic = topics.get(serial);
+      if (topic !== undefined && !changes.has(keyOf(topic, partition, state))) yield { topic, partition, states: [state] };
     }
   }
 
@@ -183,8 +186,8 @@ export class Topics extends PerClusterStore {
   }
 }
 
-function stateKey({ serial, topic }: KnownTopic, partition: number): string {
-  return `${partition} ${serial} ${topic}`;
+function stateKey({ serial }: KnownTopic, partition: number): string {
+  return `${partition} ${serial}`;
 }
 
 function isSameState(one: PartitionState, other: PartitionState): boolean {
