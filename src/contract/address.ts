@@ -1,3 +1,4 @@
+import { splitEndpoint } from '../base/text/endpoint.ts';
 import { int32 } from '../base/wire/bytes.ts';
 import { addressText, ipv4Text, isKafkaPort } from '../pipeline/net/address.ts';
 
@@ -9,14 +10,12 @@ export function addressOf(bytes: Uint8Array): string {
 
 /** The address of `192.0.2.1:51234` or `[2001:db8::1]:9092`, without port and brackets. A bare address is returned unchanged. */
 export function hostOf(endpoint: string): string {
-  const colon = endpoint.indexOf(':');
-  const isAlone = colon < 0 || (endpoint[0] !== '[' && endpoint.includes(':', colon + 1));
-  return isAlone ? endpoint : endpoint.slice(0, endpoint.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+  return splitEndpoint(endpoint)[0];
 }
 
-/** The port of `192.0.2.1:51234` or `[2001:db8::1]:9092`. */
+/** The port of `192.0.2.1:51234` or `[2001:db8::1]:9092`; empty for a bare address. */
 export function portOf(endpoint: string): string {
-  return endpoint.slice(endpoint.lastIndexOf(':') + 1);
+  return splitEndpoint(endpoint)[1];
 }
 
 /** Whether an address, with or without a port, leads to the host that uses it. */

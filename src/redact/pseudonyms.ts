@@ -1,4 +1,5 @@
 import { createHmac, randomBytes } from '../base/platform/node.ts';
+import { splitEndpoint } from '../base/text/endpoint.ts';
 
 /** Hexadecimal digits in a pseudonym. Among a million texts, the chance of any collision is about 1 in 500. */
 const DIGITS = 12;
@@ -6,7 +7,6 @@ const KEY_BYTES = 32;
 /** The size of the pseudonym cache. The same texts recur often; when the cache is full, it is cleared. */
 const MAX_REMEMBERED = 16_384;
 const UUID_BYTES = 16;
-const PORT = /:\d+$/;
 
 /**
  * Generates pseudonyms with HMAC-SHA-256 (RFC 2104). The same text and key always give the same pseudonym, so references to one thing stay
@@ -38,10 +38,10 @@ export class Pseudonyms {
     return this.of('host', host.replace(/^\[(.*)\]$/, '$1').toLowerCase());
   }
 
-  /** The pseudonym of an address with a port. The port is kept: `host-3f9a2b1c04de:9092`. */
+  /** The pseudonym of an address. A port is kept: `host-3f9a2b1c04de:9092`. */
   endpoint(endpoint: string): string {
-    const [port = ''] = PORT.exec(endpoint) ?? [];
-    return this.host(endpoint.slice(0, endpoint.length - port.length)) + port;
+    const [host, port] = splitEndpoint(endpoint);
+    return port === '' ? this.host(host) : `${this.host(host)}:${port}`;
   }
 
   /** The pseudonym of a principal. Its type is kept, as in `User:user-3f9a2b1c04de`, and so is the name `ANONYMOUS`. */

@@ -35,3 +35,18 @@ test('principals keep their type, nobody stays nobody, and nothing stays nothing
   t.is(pseudonyms.principal('User:ANONYMOUS'), 'User:ANONYMOUS');
   t.is(pseudonyms.of('topic', ''), '');
 });
+
+for (const address of [
+  '2001:db8::1234',
+  '::1',
+  '2001:db8:0:1:2:3:4:9092',
+  'fe80::1%eth0',
+  '[2001:db8::1234]',
+  '::ffff:10.0.0.2',
+  '10.0.0.2',
+]) {
+  test(`no part of the bare address ${address} is taken for a port`, (t) => {
+    const pseudonyms = new Pseudonyms('key');
+    t.is(pseudonyms.endpoint(address), pseudonyms.host(address));
+  });
+}

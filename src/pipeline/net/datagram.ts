@@ -136,5 +136,7 @@ function nameOf(segment: ParsedSegment): string {
     segment.destination2,
     segment.destination3,
   );
-  return `IPv${segment.ipVersion} datagram ${segment.fragmentId >>> 0} from ${source} to ${destination}`;
+  // In a diagnostic, `--redact` recognises an IPv6 address by its brackets.
+  const [from, to] = segment.ipVersion === 6 ? [`[${source}]`, `[${destination}]`] : [source, destination];
+  return `IPv${segment.ipVersion} datagram ${segment.fragmentId >>> 0} from ${from} to ${to}`;
 }

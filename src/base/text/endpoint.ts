@@ -1,0 +1,16 @@
+/** A host in brackets, or one without a colon, and perhaps a port (RFC 3986, section 3.2). */
+const ENDPOINT = /^(?:\[([^\]]*)\]|([^:]*))(?::(\d+))?$/;
+
+/**
+ * Splits `192.0.2.1:51234` or `[2001:db8::1]:9092` into the host, without brackets, and the port. The port is empty if there is none. An IPv6
+ * address without brackets never has one, although its last group may look like a port.
+ */
+export function splitEndpoint(endpoint: string): [host: string, port: string] {
+  const [, inBrackets, plain, port = ''] = ENDPOINT.exec(endpoint) ?? [];
+  return [inBrackets ?? plain ?? endpoint, port];
+}
+
+/** The reverse of {@link splitEndpoint}. */
+export function endpointText(host: string, port: number): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
