@@ -1,6 +1,6 @@
 import { utf8Text } from '../base/wire/text.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import type { Exchange, Frame, Waited } from '../pipeline/kafka/exchange.ts';
+import { type Exchange, type Frame, principalOf, type Waited } from '../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
 import { secretTagsOffset } from '../protocol/decode/secrets.ts';
@@ -52,6 +52,7 @@ export function recordHead(
     apiVersion: exchange.apiVersion,
     correlationId: exchange.correlationId,
     clientId: exchange.clientId && utf8Text(exchange.clientId),
+    principal: principalOf(connection, exchange.apiKey),
     requestFrame,
     responseFrame: response && frameRecord(response, decoded.captureName, captures),
   };

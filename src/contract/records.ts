@@ -12,7 +12,7 @@ import type { CaptureProblem, DiagnosticCode, Severity, Side } from '../diagnost
 import type { KafkaConnection, Reason, Status } from '../pipeline/kafka/exchange.ts';
 import type { DecodeError } from '../protocol/decode/decoded.ts';
 import type { StructValue } from '../protocol/decode/values.ts';
-import type { Count, Integer, Time } from './scalars.ts';
+import type { Count, Integer, Principal, Time } from './scalars.ts';
 
 /** How a connection was encrypted. */
 export type Encryption = NonNullable<KafkaConnection['tls']>;
@@ -131,6 +131,11 @@ export interface ExchangeRecord {
   readonly apiVersion: Integer;
   readonly correlationId: Integer;
   readonly clientId: string | null;
+  /**
+   * Who logged in on this connection: `User:alice`, or `User:ANONYMOUS` without a login. Null if the capture doesn't show it.
+   * @added
+   */
+  readonly principal: Principal;
   readonly requestFrame: FrameRecord;
   readonly responseFrame: FrameRecord | null;
   /** The body in the form of Kafka's JSON converters, with an extra member for the name of each code. */

@@ -2,6 +2,8 @@
 export interface FilterOptions {
   /** Client ids: texts, globs, a /regex/. */
   readonly clientId?: string | undefined;
+  /** Who logged in, with or without `User:`: texts, globs, a /regex/. An unknown principal matches nothing. */
+  readonly principal?: string | undefined;
   /** Addresses, networks, ports. */
   readonly client?: string | undefined;
   readonly server?: string | undefined;

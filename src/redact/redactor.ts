@@ -71,11 +71,12 @@ export class Redactor {
   }
 
   connection(connection: KafkaConnection): KafkaConnection {
-    const { client, server, proxiedFor, duplicateOf, serverName } = connection;
+    const { client, server, proxiedFor, duplicateOf, serverName, principal = null } = connection;
     return {
       ...connection,
       client: this.#pseudonyms.endpoint(client),
       server: this.#pseudonyms.endpoint(server),
+      principal: principal && this.#pseudonyms.principal(principal),
       ...(duplicateOf === undefined
         ? {}
         : {

@@ -1,11 +1,11 @@
 /** The filter options, by their names in the library. */
 export const FILTER_NAMES = [
-  ...['clientId', 'client', 'server', 'resource', 'topic', 'group', 'key', 'nonDefault'],
+  ...['clientId', 'principal', 'client', 'server', 'resource', 'topic', 'group', 'key', 'nonDefault'],
   ...['error', 'status', 'apiVersion', 'slowerThan', 'stream', 'since', 'until', 'localTime'],
 ];
 
 /** Options whose values are names or addresses, which `--redact` hides. */
-const IDENTIFYING_OPTIONS = ['--client-id', '--client', '--server', '--resource', '--topic', '--group'];
+const IDENTIFYING_OPTIONS = ['--client-id', '--principal', '--client', '--server', '--resource', '--topic', '--group'];
 const BROKER_RESOURCE = /^broker:\d*$/;
 
 /** An option with its value, if it has one. */

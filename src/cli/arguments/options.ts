@@ -66,6 +66,7 @@ export const captureOptions = {
 /** Each is a member of the library's `FilterOptions`. */
 export const filterOptions = {
   'client-id': listFilter('IDS', "Only these client ids: a name, a pattern ('app-*') or a /regex/"),
+  principal: listFilter('USERS', "Only connections that were seen to log in as these users: alice, User:alice, 'svc-*'"),
   client: listFilter('ADDRESSES', 'Only clients at these addresses: 10.0.0.9, 10.0.0.0/8, 2001:db8::/32, 10.0.0.9:51234'),
   server: listFilter('ADDRESSES', 'Only brokers at these addresses or ports: 10.0.0.1:9092, 9092'),
   resource: listFilter('TYPE:NAME', "Only these resources: topic:orders, broker:1, group:'app-*', or of any type 'orders*'"),

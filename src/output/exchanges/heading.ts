@@ -7,7 +7,7 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { waitOf } from '../latency.ts';
 import { readableTime } from '../time.ts';
-import { clientIdText, saslText } from '../tree/headline.ts';
+import { clientIdText, loginText } from '../tree/headline.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
 /** The heading of an exchange: its number, time, API and latency; then client and server, any delays, and why it is incomplete. */
@@ -27,7 +27,7 @@ export function headingLines(decoded: DecodedExchange, view: View): string[] {
   const parties = [
     `${nonBreaking(client)} ${nonBreaking(`at ${connection.client}`)} ${nonBreaking(`→ ${connection.server}`)}`,
     connection.proxiedFor && nonBreaking(`proxied for ${connection.proxiedFor}`),
-    sasl && saslText(sasl),
+    nonBreaking(loginText(exchange, sasl) ?? ''),
   ];
   const wait = waitOf(exchange);
   const waitCause = wait?.behind ? `behind an earlier ${wait.behind} of this connection` : 'because of a quota';

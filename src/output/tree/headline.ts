@@ -2,6 +2,7 @@ import { nonBreaking } from '../../base/text/no-break.ts';
 import { addressOf } from '../../contract/address.ts';
 import { statusText } from '../../contract/reasons.ts';
 import type { DecodedExchange, SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
+import { ANONYMOUS, type Exchange } from '../../pipeline/kafka/exchange.ts';
 import type { Forwarded } from '../../protocol/decode/forwarded.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
@@ -36,7 +37,8 @@ export function headlines({ exchange, start, status, reason, sasl }: DecodedExch
     `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
   ];
   if (connection.proxiedFor !== undefined) parts.splice(2, 0, `for ${safeText(connection.proxiedFor)}`);
-  if (sasl !== null) parts.push(saslText(sasl));
+  const login = loginText(exchange, sasl);
+  if (login !== null) parts.push(login);
   const latency = latencyText(exchange);
   if (latency !== null) parts.push(latency);
   const wait = waitText(exchange);
@@ -76,7 +78,13 @@ export function forwardedHeadlines(forwarded: Forwarded, options: HeadlineOption
   return wrappedParts(parts, options);
 }
 
-export function saslText({ mechanism, user }: SaslFacts): string {
+/** The mechanism and user of a SaslAuthenticate. For other exchanges the principal, if the client is known to have logged in. */
+export function loginText({ connection: { principal = null } }: Exchange, sasl: SaslFacts | null): string | null {
+  if (sasl !== null) return saslText(sasl);
+  return principal === null || principal === ANONYMOUS ? null : `logged in as ${safeText(principal)}`;
+}
+
+function saslText({ mechanism, user }: SaslFacts): string {
   const by = mechanism === null ? 'mechanism unknown' : safeText(mechanism);
   return user === null ? by : `${by} user ${quoteText(user)}`;
 }

@@ -1,11 +1,21 @@
 import type { Diagnostic, DiagnosticSink, Side } from '../../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../../limits.ts';
-import { recordApis } from '../../protocol/schema/api-keys.ts';
+import { preLoginApis, recordApis } from '../../protocol/schema/api-keys.ts';
 import type { ScanStep } from '../../protocol/schema/scan-steps.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { copyPosition, nanosBetween, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import { type CloseCause, type Direction, opposite, type StreamSinkFactory, type TcpConnection } from '../tcp/stream-sink.ts';
-import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
+import {
+  ANONYMOUS,
+  type Call,
+  type ExchangeSink,
+  type Frame,
+  type KafkaConnection,
+  type LoginSink,
+  type Reason,
+  type TrafficSink,
+  type Waited,
+} from './exchange.ts';
 import type { FrameValidator } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
@@ -24,11 +34,14 @@ export interface KafkaOptions {
   readonly scanSteps?: (request: PendingRequest, side: MessageSide, connection: KafkaConnection) => readonly ScanStep[] | null;
   /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
   readonly hasOmissions?: () => boolean;
+  /** Whether an extract omitted requests before the one that begins in the packet `first`. */
+  readonly followsOmission?: (connection: KafkaConnection, first: PacketPosition) => boolean;
   readonly maxFrameBytes: number;
   readonly validator: FrameValidator;
   readonly exchanges: ExchangeSink;
   /** Receives header-level facts of all requests, wanted or not; null if nothing observes the traffic. */
   readonly traffic: TrafficSink | null;
+  readonly logins?: LoginSink;
   readonly diagnostics: DiagnosticSink;
   /** Takes over the connections that turn out to be TLS. Without it, they are only reported as not Kafka. */
   readonly encrypted?: StreamSinkFactory;
@@ -70,6 +83,8 @@ export class Conversation implements BufferOwner {
   readonly #budget: MemoryBudget;
   /** The memory of the pending requests, as last reported to the budget. */
   #counted = 0;
+  /** The broker has answered a request that needs a login, and the client has sent no SASL token since. */
+  #isServed = false;
 
   constructor(
     tcp: TcpConnection,
@@ -99,6 +114,19 @@ export class Conversation implements BufferOwner {
   /** The client's next frame is a token, whatever it looks like. */
   get isTokenNext(): boolean {
     return this.tokensFollow && !this.tokenAnswered && !this.options.hasOmissions?.();
+  }
+
+  /** Passes on a client's SASL token without a Kafka header. */
+  token(bytes: Uint8Array, start: number, end: number, first: PacketPosition): void {
+    this.#isServed = false;
+    this.options.logins?.token(this.connection, bytes.subarray(start, end));
+    this.options.traffic?.token(this.connection, bytes, start, end, first);
+  }
+
+  /** Reports that bytes are missing from the capture, or were omitted from an extract. */
+  bytesMissing(): void {
+    if (!this.#isServed) this.options.logins?.gap(this.connection);
+    this.options.traffic?.gap(this.connection);
   }
 
   /** The TCP sequence number of the byte at a stream offset of one side; null if the input has no sequence numbers for it. */
@@ -148,6 +176,10 @@ export class Conversation implements BufferOwner {
   /** A response ended with the packet `last`, or is incomplete because of `damage`. `frame` has its bytes if the exchange is wanted. */
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
+    if (!this.#isServed && !preLoginApis.has(request.apiKey)) {
+      this.#isServed = true;
+      this.options.logins?.served(this.connection);
+    }
     const waited = this.queueDelay.answered(request, response.first, last);
     if (this.options.traffic !== null) {
       const first = frame?.first ?? copyPosition(response.first);
@@ -305,6 +337,7 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
     client: tcp.endpoint(client),
     server: tcp.endpoint(opposite(client)),
     fromStart: tcp.opener !== null,
+    principal: principalWithoutSasl(tcp),
   };
   if (tcp.lifetime?.opened) connection.opened = tcp.lifetime.opened;
   if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;
@@ -315,4 +348,11 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
   if (certificateName !== undefined) connection.certificateName = certificateName;
   if (serverName !== undefined) connection.serverName = serverName;
   return connection;
+}
+
+/** Anonymous, or the name in the client's TLS certificate. Null if that isn't known, or if the capture began after a possible login. */
+function principalWithoutSasl({ opener, tls, certificateName }: TcpConnection): string | null {
+  if (opener === null) return null;
+  if (tls === undefined || certificateName === null) return ANONYMOUS;
+  return certificateName === undefined ? null : `User:${certificateName}`;
 }

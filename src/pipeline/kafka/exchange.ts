@@ -1,3 +1,4 @@
+import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { Encryption, Redirected } from '../tcp/stream-sink.ts';
 
@@ -28,6 +29,29 @@ export interface KafkaConnection extends ConnectionName {
   readonly certificateName?: string | null;
   /** The name that the client asked for in its TLS handshake (SNI). */
   readonly serverName?: string;
+  /**
+   * Who is logged in at present, in the brokers' notation, such as `User:alice`. Null or absent if the capture doesn't show it. It starts as
+   * the principal of a client without SASL, and a {@link LoginSink} updates it.
+   */
+  principal?: string | null;
+}
+
+/** The principal that brokers give to a client that didn't authenticate. */
+export const ANONYMOUS = 'User:ANONYMOUS';
+
+/** The principal of the latest request on a connection. A client may send ApiVersions before its login, so that isn't known to be anonymous. */
+export function principalOf({ principal = null }: KafkaConnection, apiKey: number): string | null {
+  return apiKey === API_VERSIONS && principal === ANONYMOUS ? null : principal;
+}
+
+/** Is told of the events that affect a connection's login, besides the SaslHandshake and SaslAuthenticate exchanges. */
+export interface LoginSink {
+  /** Bytes are missing, and the broker has not yet served a request that needs a login. They may have held one. */
+  gap(connection: KafkaConnection): void;
+  /** A client's SASL token without a Kafka header. It is valid only during the call, and may hold a password. */
+  token(connection: KafkaConnection, token: Uint8Array): void;
+  /** The broker answered a request that needs a login, for the first time or since the last token. */
+  served(connection: KafkaConnection): void;
 }
 
 /** Why an exchange isn't complete. */

@@ -193,7 +193,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       return;
     }
     const { conversation } = sides;
-    this.#options.traffic?.gap(conversation.connection);
+    conversation.bytesMissing();
     if (direction === sides.client) conversation.requestGap();
     else conversation.responseGap(cause);
     framedOf(sides, direction).gap(length, cause);
@@ -341,7 +341,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     const sides = this.#makeSides(client, undecided.take(client), undecided.take(server));
     this.#sides = sides;
     this.#undecided = null;
-    if (this.#lostBytes) this.#options.traffic?.gap(sides.conversation.connection);
+    if (this.#lostBytes) sides.conversation.bytesMissing();
     framedOf(sides, client).search();
     framedOf(sides, server).search();
   }

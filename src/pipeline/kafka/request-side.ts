@@ -110,7 +110,7 @@ export class RequestSide extends ConversationSide {
       gapsBefore: this.conversation.responseGaps,
       ordinal: this.#requests++,
     });
-    return this.conversation.options.traffic === null || this.isTooLarge(frame) ? FrameUse.skip : FrameUse.collect;
+    return this.isTooLarge(frame) ? FrameUse.skip : FrameUse.collect;
   }
 
   /** Parses the header and registers the request. Returns null, with a diagnostic, if the header is malformed. */
@@ -155,6 +155,7 @@ export class RequestSide extends ConversationSide {
       expectsNoResponse: expectsNoResponse(bytes, start, available),
     };
     this.#request = request;
+    if (conversation.options.followsOmission?.(conversation.connection, frame.first)) conversation.bytesMissing();
     conversation.options.traffic?.request(conversation.connection, request, frame.first);
     if (!request.expectsNoResponse) conversation.sent(request);
     if (apiKey === SASL_HANDSHAKE && apiVersion === 0) conversation.expectTokens();
@@ -173,9 +174,8 @@ export class RequestSide extends ConversationSide {
   }
 
   onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
-    const { connection, options } = this.conversation;
     if (this.#inToken) {
-      if (end > start) options.traffic?.token(connection, bytes, start + 4, end, frame.first);
+      if (end > start) this.conversation.token(bytes, start + 4, end, frame.first);
       return;
     }
     const request = this.#request;

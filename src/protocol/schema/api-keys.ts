@@ -196,3 +196,6 @@ export function isFlexible(key: number, version: number): boolean | null {
 export function apiKeysOf(...names: readonly string[]): ReadonlySet<number> {
   return codesOf(apiNames, names);
 }
+
+/** A broker responds to these before a login. */
+export const preLoginApis = apiKeysOf('SaslHandshake', 'ApiVersions', 'SaslAuthenticate');
