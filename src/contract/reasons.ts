@@ -1,4 +1,4 @@
-import type { Reason, Status } from '../pipeline/kafka/exchange.ts';
+import type { Frame, Reason, Status } from '../pipeline/kafka/exchange.ts';
 
 const reasonWords: Readonly<Record<Reason, string>> = {
   'connection-reset': 'connection reset',
@@ -29,4 +29,9 @@ export function missingReason(reason: Reason | null): string {
 /** The status of an exchange in words: `partial: packets missing from the capture`. */
 export function statusText(status: Status, reason: Reason | null): string {
   return reason === null ? status : `${status}: ${reasonWords[reason]}`;
+}
+
+/** What to say of the part of a message that decoding didn't reach. */
+export function absenceText({ damage }: Frame): string {
+  return damage === null || damage === 'frame-too-large' || damage === 'malformed' ? 'not decoded' : 'not captured';
 }

@@ -183,6 +183,8 @@ export interface SummaryRecord {
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
   readonly connections: { readonly kafka: Count; readonly tls: Count; readonly other: Count };
+  /** How many of `connections.tls` got no TLS response, so that there is nothing to decrypt; absent if there are none. */
+  readonly tlsUnanswered?: Count;
   readonly frames: { readonly requests: Count; readonly responses: Count };
   readonly exchanges: { readonly complete: Count; readonly partial: Count; readonly unanswered: Count };
   /** The number of exchanges that filters excluded; absent if there are none. */

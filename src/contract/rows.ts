@@ -354,6 +354,11 @@ export interface SourcedValue extends Redactable {
   /** A code of Kafka's `DescribeConfigsResponse.ConfigSource`. */
   readonly source: Integer;
   readonly sourceName: string;
+  /**
+   * The broker calls the value a default, and Kafka's own default doesn't contradict that.
+   * @added
+   */
+  readonly isDefault: boolean;
 }
 
 /** A period during which all responses reported the same value for a config. Times are those of the responses' last bytes. */
@@ -382,7 +387,7 @@ export interface CauseMembers extends PacketRef, Redactable {
 }
 
 /** A config changed from one value to another, at some time between `notBefore` and `notAfter`. */
-export interface ChangeRow extends ConfigMembers, ChangeCauses {
+export interface ChangeRow extends ConfigMembers, ChangeCauses, ChangeAuthor {
   readonly type: 'change';
   readonly from: SourcedValue;
   readonly to: SourcedValue;
@@ -398,11 +403,19 @@ export interface ChangeCauses {
   readonly inherited: readonly (CauseMembers & ResourceMembers & { readonly key: string })[];
 }
 
+/** Who sent the requests in `by`, or else those in `inherited`. A member is null if there is no request, or if the requests differ in it. */
+export interface ChangeAuthor {
+  /** @added */
+  readonly clientId: string | null;
+  /** @added */
+  readonly principal: Principal;
+}
+
 /** The `broker` of the `value` and `change` rows that come from KRaft's metadata log. */
 export const METADATA_LOG = '(metadata log)';
 
 /** A value and its source, each null where the capture doesn't show it. */
-export interface KnownValue extends Redactable {
+export interface KnownValue extends Redactable, Pick<SourcedValue, 'isDefault'> {
   readonly source: Integer | null;
   readonly sourceName: string | null;
 }
@@ -426,7 +439,7 @@ export type ConfigEffect = 'changed' | 'none' | 'unknown' | 'not-applied';
  * One change of a config in the cluster, however many brokers reported it. If `by` or `inherited` has a request, `notBefore` is the time of
  * that request.
  */
-export interface HistoryRow extends ResourceMembers, Pick<ConfigMembers, 'key' | 'clusterId'>, ChangeCauses {
+export interface HistoryRow extends ResourceMembers, Pick<ConfigMembers, 'key' | 'clusterId'>, ChangeCauses, ChangeAuthor {
   readonly type: 'history';
   /** The broker on which the config changed, if other brokers keep a different value; otherwise null. */
   readonly broker: string | null;
@@ -453,12 +466,17 @@ export interface UnseenRow {
 }
 
 /** The last value seen on one side of a comparison. */
-export interface SideValue extends Redactable {
+export interface SideValue extends Redactable, Pick<SourcedValue, 'isDefault'> {
   /** The code of the config source; null if the value was seen only in version 0 responses, which have no source. */
   readonly source: Integer | null;
   readonly sourceName: string | null;
   /** When the value was last seen. */
   readonly time: Time | null;
+  /**
+   * The config is a secret. A null value then means that the broker withheld it.
+   * @added
+   */
+  readonly isSensitive: boolean;
 }
 
 /** A config that differs between the two sides, in value or source. */
@@ -470,4 +488,6 @@ export interface DifferenceRow extends ResourceMembers {
   readonly right: SideValue | null;
   /** The names of the left and the right topic, if two topics are compared. */
   readonly topics?: readonly string[];
+  /** The ids of the left and the right broker, if two brokers are compared. */
+  readonly brokers?: readonly string[];
 }

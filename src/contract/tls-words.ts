@@ -1,4 +1,5 @@
 import type { TlsReason } from '../pipeline/tls/tls-facts.ts';
+import type { SummaryRecord } from './records.ts';
 
 const words: Readonly<Record<TlsReason, string>> = {
   'no-key-log': 'no key log was read: give one with --keylog',
@@ -17,4 +18,9 @@ const words: Readonly<Record<TlsReason, string>> = {
 /** Why a TLS connection couldn't be read as Kafka, in words. */
 export function tlsReasonText(reason: TlsReason): string {
   return words[reason];
+}
+
+/** How many TLS connections may hold Kafka traffic that a key log would show. */
+export function undecryptedCount({ connections, tlsUnanswered = 0 }: Pick<SummaryRecord, 'connections' | 'tlsUnanswered'>): number {
+  return Math.max(0, connections.tls - tlsUnanswered);
 }

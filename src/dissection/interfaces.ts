@@ -118,6 +118,8 @@ export interface Totals {
   readonly last: PacketPosition | null;
   /** TCP connections by protocol. Those from before the time range count too, since they may continue in it. */
   readonly connections: { readonly kafka: number; readonly tls: number; readonly other: number };
+  /** How many of the TLS connections got no TLS response. */
+  readonly tlsUnanswered: number;
   /** Kafka frames of all APIs. */
   readonly frames: { readonly requests: number; readonly responses: number };
   /** API keys of all requests, printed or not. */

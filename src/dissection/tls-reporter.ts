@@ -6,6 +6,8 @@ import type { TrafficObserver } from './interfaces.ts';
 
 /** Reports the outcome of each TLS connection, as diagnostics and to the traffic observer. */
 export class TlsReporter implements TlsSink {
+  /** The connections whose server didn't respond with TLS. */
+  unanswered = 0;
   readonly #diagnostics: DiagnosticSink;
   readonly #observer: TrafficObserver | null;
 
@@ -17,6 +19,7 @@ export class TlsReporter implements TlsSink {
   tls(facts: TlsFacts): void {
     const { stream, client, server, first, decrypted, reason, alert } = facts;
     const connection = `${client} → ${server}`;
+    if (reason === 'not-answered') this.unanswered++;
     if (alert !== null) {
       const message = `the ${alert.from} ${alert.words} (alert ${alert.name})`;
       this.#diagnostics.report({ code: 'tls-alert', message, ...packetDiagnosticFields(alert.at), stream, connection, side: alert.from });

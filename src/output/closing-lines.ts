@@ -1,5 +1,6 @@
 import { counted } from '../base/text/quantities.ts';
 import type { SummaryRecord } from '../contract/records.ts';
+import { undecryptedCount } from '../contract/tls-words.ts';
 import { countedLosses, edgeBytes } from './losses.ts';
 
 export interface SummaryStyle {
@@ -17,7 +18,8 @@ export function summaryLines(summary: SummaryRecord, { countedApi, isTerminal = 
     ({ code, count, bytes }) => `${code} ${count}${bytes === 0 ? '' : ` (${counted(bytes, 'byte')})`}`,
   );
   const edges = edgeBytes(summary.lost);
-  if (connections.tls > 0) lost.push(`${counted(connections.tls, 'TLS connection')} not decrypted (see --keylog)`);
+  const undecrypted = undecryptedCount(summary);
+  if (undecrypted > 0) lost.push(`${counted(undecrypted, 'TLS connection')} not decrypted (see --keylog)`);
   const exchanges = `  exchanges    ${exchangesText(summary)}${countedApi === undefined ? '' : ` (${countedApi})`}`;
   const skipped = `  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended`;
   return [

@@ -1,3 +1,4 @@
+import { SENSITIVE } from '../base/text/config-values.ts';
 import { MAX_SHEET_COLUMNS } from '../limits.ts';
 import { safeText } from './safe-text.ts';
 
@@ -12,15 +13,24 @@ const FORMULA = /^[=+\-@\t\r]/;
 /** The tables of these types come last, so that a program which reads the first table always gets the same one. */
 const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quotaChange'];
 
+/** These columns of `timeline` and `diff` come last, so that the others keep their released positions. */
+const LAST_COLUMNS = /^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/;
+
 /**
  * The rows as CSV (RFC 4180): one table per row type, separated by empty lines. No row is kept in memory: `rows` is called once to find
- * the columns, and again for each type.
+ * the columns, and again for each type. Returns the types.
  */
-export function* csvLines(rows: () => Iterable<object>): Generator<string> {
-  for (const [index, sheet] of sheetsOf(rows()).entries()) {
+export function* csvLines(rows: () => Iterable<object>): Generator<string, readonly unknown[]> {
+  const sheets = sheetsOf(rows());
+  for (const [index, sheet] of sheets.entries()) {
     if (index > 0) yield '\r\n';
-    for (const line of linesOf(sheet, rows())) yield `${line.map(csvCell).join(',')}\r\n`;
+    for (const line of linesOf(sheet, rows())) yield csvLine(line);
   }
+  return sheets.map(({ type }) => type);
+}
+
+export function csvLine(values: readonly Value[]): string {
+  return `${values.map(csvCell).join(',')}\r\n`;
 }
 
 interface Sheet {
@@ -58,7 +68,8 @@ function addColumns(sheet: Sheet, row: Row, parents: readonly string[]): void {
 /** The column names, then the values of each row. Lists, and members with too many columns, are JSON. */
 function* linesOf({ type, paths, widths }: Sheet, rows: Iterable<object>): Generator<Value[]> {
   const columns = new Map<string, readonly string[]>();
-  for (const [name, path] of paths) {
+  const isLast = ([name]: readonly [string, unknown]) => Number(LAST_COLUMNS.test(`${type} ${name}`));
+  for (const [name, path] of [...paths].sort((one, other) => isLast(one) - isLast(other))) {
     const top = path[0] as string;
     if ((widths.get(top) ?? 0) > MAX_SHEET_COLUMNS) columns.set(top, [top]);
     // If a member is null in one row and an object in another, it gets only the columns of its nested members.
@@ -71,7 +82,14 @@ function* linesOf({ type, paths, widths }: Sheet, rows: Iterable<object>): Gener
 
 function valueAt(row: Row, path: readonly string[]): Value {
   let value: unknown = row;
-  for (const member of path) value = value && Object.hasOwn(value, member) ? (value as Row)[member] : null;
+  let isSensitive = false;
+  for (const member of path) {
+    isSensitive ||= (value as Row | null)?.['isSensitive'] === true;
+    const isReported = typeof (value as Row | null)?.['sourceName'] === 'string';
+    value = value && Object.hasOwn(value, member) ? (value as Row)[member] : null;
+    // CSV has no null, and an empty cell would read as an empty value.
+    if (member === 'value' && value === null && isSensitive && isReported) return SENSITIVE;
+  }
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : (value as Value);
 }
 

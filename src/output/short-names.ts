@@ -1,10 +1,6 @@
 import { Recent } from '../protocol/decode/records/recent.ts';
 import { columnsOf, cutText, fitEnd } from './text.ts';
 
-const LONG_WORD = /[^\s=]{17,}/g;
-const API_OR_CODE = /^\W?[A-Z][A-Za-z_]+\W?$/;
-const SHORTEST_NAME = 16;
-
 /** Abbreviates long names so that they stay distinct, without knowing later names in advance. The text must already be escaped. */
 export class ShortNames {
   /** Maps each abbreviation to the name that it was given to. */
@@ -29,18 +25,5 @@ export class ShortNames {
     }
     this.#owners.set(short, name, name.length);
     return short;
-  }
-
-  /** Fits a text into `columns`: first abbreviates its long names, then truncates its end. */
-  text(text: string, columns: number): string {
-    let excess = columnsOf(text) - columns;
-    if (excess <= 0) return text;
-    const shortened = text.replace(LONG_WORD, (name) => {
-      if (API_OR_CODE.test(name)) return name;
-      const short = this.name(name, Math.max(SHORTEST_NAME, columnsOf(name) - excess));
-      excess -= columnsOf(name) - columnsOf(short);
-      return short;
-    });
-    return cutText(shortened, columns);
   }
 }

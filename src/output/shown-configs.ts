@@ -1,79 +1,122 @@
+import { visibleText } from '../base/text/config-values.ts';
+import { crc32c } from '../base/wire/crc32c.ts';
 import { resourceText, resourceTypeName } from '../contract/resource-text.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import { asksForAll, describedConfigs, keysAsked } from '../protocol/decode/configs.ts';
+import { asksForAll, configAt, keysAsked, synonymsAt } from '../protocol/decode/configs.ts';
 import { redactedText, textAt } from '../protocol/decode/content.ts';
-import { resourceEntries } from '../protocol/decode/resources.ts';
-import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
-import { codeName, configSources, DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { type Resource, resourceEntries } from '../protocol/decode/resources.ts';
+import { auxAt, childEntries, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
+import { type ConfigOrigin, originOf, type ReportedConfig } from '../protocol/schema/config-verdicts.ts';
+import { codeName, configSources } from '../protocol/schema/enums.ts';
 import { errorNames } from '../protocol/schema/error-codes.ts';
 
-const NONE = 0;
-
 /** A resource of a DescribeConfigs response. Its strings come from the wire, so the caller must escape them before printing. */
-export interface ShownResource {
+export interface ShownResource extends Resource {
   /** `topic orders` */
-  readonly name: string;
+  readonly title: string;
   /** The error name; null if the broker returned no error for this resource. */
   readonly error: string | null;
   readonly errorMessage: string | null;
-  /** How many configs the response has for it, also those that filters leave out or that weren't decoded. */
-  readonly configCount: number;
-  /** Decoded lazily, so iterate only while the exchange's buffers are valid. A config's `source` is null in version 0. */
-  readonly configs: Iterable<ShownConfig>;
+  /** How many configs the response has for it; null if decoding stopped before that number. */
+  readonly configCount: number | null;
+  /** The configs that were decoded, also those that don't match the filter. */
+  readonly configs: readonly ShownConfig[];
 }
 
-export interface ShownConfig {
-  readonly key: string;
-  readonly value: string | null;
-  readonly text: string;
-  readonly source: string | null;
-  readonly isDefault: boolean;
+/** The value of a config, or of one of its synonyms. A secret is replaced by its length. */
+export interface ShownValue extends ReportedConfig {
+  readonly origin: ConfigOrigin;
   readonly isSensitive: boolean;
+  /** Present for a secret that was replaced, so that a change to another one of the same length is noticed. */
+  readonly checksum?: number;
 }
 
-/** The resources of a DescribeConfigs response, without the configs that filters exclude. Secrets are replaced by their length. */
-export function* shownResources(
-  { response, leftOut }: Pick<DecodedExchange, 'response' | 'leftOut'>,
-  showSecrets: boolean,
-): Generator<ShownResource> {
+export interface ShownConfig extends ShownValue {
+  /** In order of precedence; empty unless the request asked for them. */
+  readonly synonyms: readonly ShownValue[];
+  /** Whether it matches the filter. */
+  readonly isChosen: boolean;
+}
+
+type Described = Pick<DecodedExchange, 'response' | 'leftOut' | 'otherResources' | 'brokerDefaults'>;
+
+/** The resources of a DescribeConfigs response that match the filter. Iterate only while the exchange's buffers are valid. */
+export function* shownResources(decoded: Described, showSecrets: boolean): Generator<ShownResource> {
+  const { response, otherResources } = decoded;
   if (response === null) return;
-  for (const result of childEntries(response, memberEntry(response, bodyEntry(response), 'results'))) {
-    const member = (name: string) => memberEntry(response, result, name);
-    const [type, error, list] = [member('resourceType'), member('errorCode'), member('configs')];
-    const typeCode = type === NO_ENTRY ? 0 : auxAt(response, type);
-    const errorCode = error === NO_ENTRY ? NONE : auxAt(response, error);
+  for (const { index, type, name } of resourceEntries(response)) {
+    if (otherResources?.response?.has(index)) continue;
+    const errorCode = auxAt(response, memberEntry(response, index, 'errorCode'));
+    const list = memberEntry(response, index, 'configs');
     yield {
-      name: resourceText(resourceTypeName(typeCode), textAt(response, member('resourceName')) ?? ''),
-      error: errorCode === NONE ? null : codeName(errorNames, errorCode),
-      errorMessage: textAt(response, member('errorMessage')),
-      configCount: list === NO_ENTRY ? 0 : Math.max(0, auxAt(response, list)),
-      configs: configsOf(describedConfigs(response, result, leftOut?.response ?? null), showSecrets),
+      type,
+      name,
+      title: titleOf({ type, name }),
+      error: errorCode === 0 ? null : codeName(errorNames, errorCode),
+      errorMessage: textAt(response, memberEntry(response, index, 'errorMessage')),
+      configCount: list === NO_ENTRY ? null : Math.max(0, auxAt(response, list)),
+      configs: configsOf(decoded, response, type, list, showSecrets),
     };
   }
 }
 
-/** The keys that a DescribeConfigs request names, by {@link ShownResource.name}; null where it asks for all. */
-export function askedKeys({ request }: DecodedExchange): Map<string, readonly string[] | null> {
+function configsOf(
+  { leftOut, brokerDefaults }: Described,
+  response: Decoded,
+  type: number,
+  list: number,
+  showSecrets: boolean,
+): ShownConfig[] {
+  const configs: ShownConfig[] = [];
+  for (const index of childEntries(response, list)) {
+    const config = configAt(response, index);
+    if (config === null) break;
+    const { isSensitive } = config;
+    const shown = (reported: ReportedConfig, origin = originOf(type, reported)): ShownValue => {
+      const { key, value, source } = reported;
+      if (value === null || !isSensitive || showSecrets) return { key, value, source, origin, isSensitive };
+      const bytes = Buffer.from(value);
+      return { key, value: redactedText(bytes.length), source, origin, isSensitive, checksum: crc32c(bytes, 0, bytes.length) };
+    };
+    const synonyms = synonymsAt(response, index).map((synonym) => shown(synonym));
+    const own = shown(config, brokerDefaults?.has(index) ? 'broker-default' : undefined);
+    configs.push(Object.assign(own, { synonyms, isChosen: !leftOut?.response?.has(index) }));
+  }
+  return configs;
+}
+
+/** Whether all configs of the resource were decoded. */
+export function isWhole({ configs, configCount }: ShownResource): boolean {
+  return configs.length === configCount;
+}
+
+/** The name of a value's source; null in version 0. */
+export function sourceNameOf({ source }: ShownValue): string | null {
+  return source === null ? null : codeName(configSources, source);
+}
+
+/** The keys that a DescribeConfigs request names, by the title of each resource that matches the filter; null where it asks for all. */
+export function askedKeys({ request, otherResources }: DecodedExchange): Map<string, readonly string[] | null> {
   const asked = new Map<string, readonly string[] | null>();
   if (request === null) return asked;
-  for (const { index, type, name } of resourceEntries(request)) {
-    const resource = resourceText(resourceTypeName(type), name);
+  for (const resource of resourceEntries(request)) {
+    if (otherResources?.request?.has(resource.index)) continue;
+    const title = titleOf(resource);
     // A resource that is named twice has two results, and we can't tell which keys each should have.
-    asked.set(resource, asked.has(resource) ? [] : asksForAll(request, index) ? null : (keysAsked(request, index) ?? []));
+    asked.set(title, asked.has(title) ? [] : asksForAll(request, resource.index) ? null : (keysAsked(request, resource.index) ?? []));
   }
   return asked;
 }
 
-function* configsOf(configs: ReturnType<typeof describedConfigs>, showSecrets: boolean): Generator<ShownConfig> {
-  for (const { key, value, source, isDefault = false, isSensitive } of configs) {
-    const text = value !== null && isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : value;
-    yield {
-      key,
-      value: text,
-      text: `${key}=${text}`,
-      source: source === null ? null : codeName(configSources, source),
-      isDefault: isDefault || source === DEFAULT_CONFIG,
-      isSensitive,
-    };
-  }
+/** The titles of the resources that match the filter and were asked for, but have no result in what was decoded of the response. */
+export function resourcesWithoutResult(decoded: DecodedExchange): string[] {
+  if (decoded.response === null) return [];
+  const answered = new Set(Array.from(resourceEntries(decoded.response), titleOf));
+  return [...askedKeys(decoded).keys()].filter((title) => !answered.has(title));
+}
+
+function titleOf({ type, name }: Resource): string {
+  // An empty name stays empty, since it stands for all brokers.
+  return resourceText(resourceTypeName(type), name && visibleText(name));
 }

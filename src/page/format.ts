@@ -42,5 +42,8 @@ export function commandOf({ inputArguments }: Report, words: readonly string[]):
 /** Tests whether a text has all the words of a search. */
 export function matcher(search: string): (text: string) => boolean {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  return (text) => words.every((word) => text.toLowerCase().includes(word));
+  return (text) => {
+    const lowerCase = text.toLowerCase();
+    return words.every((word) => lowerCase.includes(word));
+  };
 }

@@ -1,5 +1,8 @@
 import { grouped } from '../base/collections.ts';
+import { BROKER_DEFAULT, describedValueText, visibleText } from '../base/text/config-values.ts';
+import { unwrapped } from '../base/text/no-break.ts';
 import { counted } from '../base/text/quantities.ts';
+import { absenceText } from '../contract/reasons.ts';
 import { plainName, resourceTypeName } from '../contract/resource-text.ts';
 import { type DescribedConfig, describedConfigs, keysAsked } from '../protocol/decode/configs.ts';
 import { redactedText } from '../protocol/decode/content.ts';
@@ -7,8 +10,9 @@ import type { Decoded } from '../protocol/decode/decoded.ts';
 import { hasDeferredConfigs } from '../protocol/decode/deferred-configs.ts';
 import { type Resource, type ResourceEntry, resourceEntries } from '../protocol/decode/resources.ts';
 import { isSecretConfig } from '../protocol/decode/secret-keys.ts';
-import { auxAt, memberEntry, NO_ENTRY, nextAt } from '../protocol/decode/walk.ts';
-import { codeName, configOperations, configSources, DEFAULT_CONFIG, STATIC_BROKER_CONFIG } from '../protocol/schema/enums.ts';
+import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
+import { originOf } from '../protocol/schema/config-verdicts.ts';
+import { codeName, configOperations, configSources } from '../protocol/schema/enums.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { clauses, joined, LISTED, listed, type NameFormatter, term } from './words.ts';
 
@@ -46,7 +50,7 @@ export function writtenText(type: number, all: readonly WrittenConfig[], context
   for (const { name } of configs.slice(0, LISTED_CONFIGS)) context.writtenKeys.set(name, true);
   const textOf = ({ name: key, value, configOperation = 0 }: WrittenConfig) => {
     const operation = codeName(configOperations, configOperation).toLowerCase();
-    if (operation === 'delete') return `delete ${term(key)}`;
+    if (operation === 'delete') return `delete ${keyText(key)}`;
     return joined(
       ' ',
       operation !== 'set' && operation,
@@ -60,52 +64,78 @@ export function writtenText(type: number, all: readonly WrittenConfig[], context
 }
 
 function settingText({ key, value, isSensitive }: DescribedConfig, { say, showSecrets, message }: Context): string {
-  // A broker sends null in place of a sensitive value.
-  if (value === null) return `${term(key)}=${isSensitive && message.plan.side === 'response' ? '(sensitive)' : 'null'}`;
-  return `${term(key)}=${isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : say.value('value', value)}`;
+  if (value === null)
+    return `${keyText(key)}=${message.plan.side === 'response' ? unwrapped(describedValueText(null, isSensitive)) : 'null'}`;
+  return `${keyText(key)}=${isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : visibleText(say.value('value', value))}`;
+}
+
+function keyText(key: string): string {
+  return visibleText(term(key));
+}
+
+/** How many elements a list of a message declares; null if decoding stopped before that. */
+function lengthOf(message: Decoded, parent: number, name: string): number | null {
+  const list = memberEntry(message, parent, name);
+  return list === NO_ENTRY ? null : Math.max(0, auxAt(message, list));
+}
+
+/** What to say of the part of the message that decoding didn't reach. */
+function absence({ message, decoded: { exchange } }: Context): string {
+  return absenceText((message.plan.side === 'response' && exchange.response) || exchange.request);
+}
+
+/** The phrase for a message in which no resource was decoded. */
+function withoutResources(context: Context, list: string): Phrase {
+  const count = lengthOf(context.message, bodyEntry(context.message), list);
+  return { text: count === 0 ? 'no resources' : clauses(count !== null && counted(count, 'resource'), absence(context)) };
 }
 
 /**
  * The phrase for a DescribeConfigs request, as far as it was decoded: `topic orders`, `12 topics, all keys`, `broker 1: log.retention.ms`.
  */
-export function requestedConfigsPhrase({ message, say }: Context): Phrase {
+export function requestedConfigsPhrase(context: Context): Phrase {
+  const { message, say } = context;
   const resources = [...resourceEntries(message)];
   const [first] = resources;
-  if (first === undefined) return { text: message.error === null ? 'no resources' : 'not decoded' };
-  const [keys = '', other] = new Set(resources.map(({ index }) => keysText(message, index)));
-  if (resources.length === 1) return { text: nameOf(first, say) + (keys === ', all keys' ? '' : keys), brief: nameOf(first, say) };
+  if (first === undefined) return withoutResources(context, 'resources');
+  const [keys = '', other] = new Set(resources.map(({ index }) => keysText(index, context)));
+  const missing = (lengthOf(message, bodyEntry(message), 'resources') ?? 0) - resources.length;
+  const rest = missing > 0 ? `; ${counted(missing, 'more resource')}, ${absence(context)}` : '';
+  if (resources.length === 1)
+    return { text: nameOf(first, say) + (keys === ', all keys' ? '' : keys) + rest, brief: nameOf(first, say) + rest };
   const counts = grouped(resources, ({ type }) => type).map((same) => {
     const noun = plainName(resourceTypeName(same[0].type));
     return noun.endsWith('s') ? `${same.length} ${noun}` : counted(same.length, noun);
   });
-  return { text: counts.join(', ') + (other === undefined ? keys : ', different keys'), brief: counts.join(', ') };
+  return { text: counts.join(', ') + (other === undefined ? keys : ', different keys') + rest, brief: counts.join(', ') + rest };
 }
 
-function keysText(request: Decoded, resource: number): string {
-  if (memberEntry(request, resource, 'configurationKeys') === NO_ENTRY) return '';
-  const keys = keysAsked(request, resource);
+function keysText(resource: number, context: Context): string {
+  const count = lengthOf(context.message, resource, 'configurationKeys');
+  if (count === null) return `, keys ${absence(context)}`;
+  const keys = keysAsked(context.message, resource);
   if (keys === null) return ', all keys';
-  return keys.length === 0 ? ', an empty list of keys' : `: ${listed(keys, term, ', ', LISTED_CONFIGS)}`;
+  if (count === 0) return ', an empty list of keys';
+  if (keys.length === 0) return `: ${counted(count, 'key')}, ${absence(context)}`;
+  const missing = count - keys.length;
+  return `: ${clauses(listed(keys, keyText, ', ', LISTED_CONFIGS), missing > 0 && `${missing} more ${absence(context)}`)}`;
 }
 
 /**
  * The phrase for a DescribeConfigs response. A few configs are listed with their values. For many, it gives their number, and lists those
- * that are set dynamically or were written earlier in the capture.
+ * that are set dynamically, have a default that isn't Kafka's, or were written earlier in the capture.
  */
 export function describedConfigsPhrase(context: Context): Phrase {
   const { message, decoded, say } = context;
   const results = [...resourceEntries(message)];
   if (hasDeferredConfigs(message)) return { text: `the configs of ${counted(results.length, 'resource')}` };
+  if (results.length === 0) return withoutResources(context, 'results');
+  if (message.error !== null) return { text: cutConfigsText(results, context) };
   const leftOut = decoded.leftOut?.response ?? null;
-  let [all, missing] = [0, leftOut?.size ?? 0];
-  for (const { index } of results) {
-    const list = memberEntry(message, index, 'configs');
-    if (list === NO_ENTRY) continue;
-    all += Math.max(0, auxAt(message, list));
-    missing += missingConfigs(message, list);
-  }
-  const text = results.length === 0 ? 'no resources' : joined(' of ', missing > 0 && `${all - missing}`, counted(all, 'config'));
-  if (message.error !== null || all === missing) return { text };
+  const all = results.reduce((sum, { index }) => sum + (lengthOf(message, index, 'configs') ?? 0), 0);
+  const missing = leftOut?.size ?? 0;
+  const text = joined(' of ', missing > 0 && `${all - missing}`, counted(all, 'config'));
+  if (all === missing) return { text };
   const named = (result: Resource, said: string) => said && joined(': ', results.length > 1 && nameOf(result, say), said);
   if (all - missing > LISTED) {
     return {
@@ -116,7 +146,7 @@ export function describedConfigsPhrase(context: Context): Phrase {
   const few = results.flatMap((result) =>
     Array.from(describedConfigs(message, result.index, leftOut), (config) => ({
       setting: named(result, settingText(config, context)),
-      source: config.source !== null && `(${codeName(configSources, config.source)})`,
+      source: config.source !== null && `(${sourceWord(result.type, config)})`,
     })),
   );
   if (few.length === 0) return { text };
@@ -126,30 +156,44 @@ export function describedConfigsPhrase(context: Context): Phrase {
   };
 }
 
-function notableText({ index }: ResourceEntry, leftOut: ReadonlySet<number> | null, context: Context): string {
+function sourceWord(resourceType: number, config: DescribedConfig): string {
+  if (originOf(resourceType, config) === 'broker-default') return BROKER_DEFAULT;
+  return config.source === null ? '' : codeName(configSources, config.source);
+}
+
+function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number> | null, context: Context): string {
   const notable: DescribedConfig[] = [];
   for (const config of describedConfigs(context.message, index, leftOut)) {
-    const isDynamic = config.source !== null && config.source !== DEFAULT_CONFIG && config.source !== STATIC_BROKER_CONFIG;
-    if (isDynamic || context.writtenKeys.get(config.key)) notable.push(config);
+    const origin = originOf(type, config);
+    if (origin === 'dynamic' || origin === 'broker-default' || context.writtenKeys.get(config.key)) notable.push(config);
   }
   notable.sort((a, b) => Number(a.source) - Number(b.source));
   const sourceText = (same: readonly [DescribedConfig, ...DescribedConfig[]]) =>
     joined(
       ' ',
-      configSources.get(same[0].source ?? -1),
+      sourceWord(type, same[0]),
       listed(same, (config) => settingText(config, context), ', ', LISTED_CONFIGS),
     );
   return listed(
-    grouped(notable, ({ source }) => source),
+    grouped(notable, (config) => sourceWord(type, config)),
     sourceText,
     '; ',
   );
 }
 
-/** How many configs of a list were not fully decoded. If decoding stopped inside the list, the list extends to the end of the tape. */
-function missingConfigs(response: Decoded, list: number): number {
-  const stopped = response.error && /\.configs\[(\d+)\]/.exec(response.error.path);
-  return stopped && nextAt(response, list) === response.tapeLength ? auxAt(response, list) - Number(stopped[1]) : 0;
+/** `4 of 26 configs`, `3 configs, not captured`, `26 configs; 2 more resources, not captured` */
+function cutConfigsText(results: readonly ResourceEntry[], context: Context): string {
+  const { message } = context;
+  const counts = results.flatMap(({ index }) => lengthOf(message, index, 'configs') ?? []);
+  const all = counts.reduce((sum, count) => sum + count, 0);
+  const decoded = results.reduce((sum, { index }) => sum + [...describedConfigs(message, index, null)].length, 0);
+  const missing = (lengthOf(message, bodyEntry(message), 'results') ?? 0) - counts.length;
+  if (counts.length === 0) return `${counted(missing, 'resource')}, ${absence(context)}`;
+  const configs =
+    decoded === 0 && all > 0
+      ? `${counted(all, 'config')}, ${absence(context)}`
+      : joined(' of ', decoded < all && `${decoded}`, counted(all, 'config'));
+  return joined('; ', configs, missing > 0 && `${counted(missing, 'more resource')}, ${absence(context)}`);
 }
 
 function nameOf({ type, name }: Resource, say: NameFormatter): string {

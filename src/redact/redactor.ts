@@ -9,8 +9,10 @@ import type { ValueKind } from '../contract/message.ts';
 import type { Diagnostic } from '../diagnostics.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import { brokerDefaultsIn } from '../protocol/decode/configs.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
+import { DESCRIBE_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { pseudonymAt } from './frame-pseudonyms.ts';
 import { linkedPseudonymAt } from './linked-names.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
@@ -51,6 +53,7 @@ export class Redactor {
       },
       request,
       response,
+      ...(exchange.apiKey === DESCRIBE_CONFIGS && decoded.response && { brokerDefaults: new Set(brokerDefaultsIn(decoded.response)) }),
       sasl: sasl && { ...sasl, user: sasl.user && this.#pseudonyms.of('user', sasl.user) },
       forwarded: forwarded && this.#forwarded(forwarded),
       // The records are now zeroed, and the context would reveal the real names of topic ids.

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { MAX_MEMO_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
+import { MemoryLimit } from '../../src/output/exchanges/memory-limit.ts';
 import { Repeats } from '../../src/output/exchanges/repeats.ts';
 import { FrameMemo } from '../../src/protocol/decode/frame-memo.ts';
 import { planOf } from '../helpers/messages.ts';
@@ -22,7 +23,7 @@ test('decoded frames are forgotten before they exceed MAX_MEMO_BYTES', (t) => {
 });
 
 test('beyond MAX_REPEAT_BYTES a repeated exchange counts as new', (t) => {
-  const repeats = new Repeats(false);
+  const repeats = new Repeats(false, new MemoryLimit(MAX_REPEAT_BYTES));
   const value = 'v'.repeat(30_000);
   const isRemembered = (index: number) => {
     const exchange = exchangeOf({ response: response(`topic${index}`, 1, value) });

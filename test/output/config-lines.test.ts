@@ -36,13 +36,14 @@ const answer = exchangeOf({
     results: [result('orders', 0, config('retention.ms', '3600000'), config('a.password', 'hunter2', true)), result('audit', 29)],
   }),
 });
-const END = 'adm  2026-11-29T17:05:00.123456Z';
+const END = 'adm  2026-11-29T17:05:00.123456Z  10.0.0.2:9092  #1';
 
-test('a line for each config, and for each resource that was refused', (t) => {
+test('a line for each config, and for each resource that was refused or has no result', (t) => {
   t.deepEqual(printed(answer).split('\n'), [
     `topic orders  retention.ms=3600000  DYNAMIC_TOPIC_CONFIG  ${END}`,
     `topic orders  a.password=<redacted, 7 bytes>  DYNAMIC_TOPIC_CONFIG  ${END}`,
     `topic audit  TOPIC_AUTHORIZATION_FAILED  ${END}`,
+    `broker 1  not in the response  ${END}`,
     '',
   ]);
   t.true(printed(answer, { showSecrets: true }).includes('a.password=hunter2'));

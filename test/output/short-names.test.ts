@@ -19,10 +19,3 @@ for (const pattern of patterns) {
     t.deepEqual(shorten(), short);
   });
 }
-
-test('in a text long names give way, but not those of APIs', (t) => {
-  t.is(
-    new ShortNames().text('IncrementalAlterConfigs topic prod.eu-west-1.payments.refunded', 46),
-    'IncrementalAlterConfigs topic prod…ts.refunded',
-  );
-});

@@ -3,7 +3,15 @@ import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import { MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { columnsOf } from '../../src/output/text.ts';
-import { type Config, captureOf, describe, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
+import {
+  describeTogether as both,
+  type Config,
+  captureOf,
+  cutResponse,
+  describe,
+  type ScriptedConnection,
+  type ScriptedExchange,
+} from '../analysis/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -11,7 +19,7 @@ import { onTerminal } from '../helpers/terminal.ts';
 
 const SAMPLE = 'captures/incident-max-message-bytes.pcap.gz';
 const ORDERS = 'captures/incident-orders-retention.pcap.gz';
-const [ON_TOPIC, ON_BROKER, STATIC] = [1, 2, 4];
+const [ON_TOPIC, ON_BROKER, FOR_BROKERS, STATIC, ON_LOGGER] = [1, 2, 3, 4, 6];
 
 async function screen(args: readonly string[], columns = 100): Promise<string> {
   const colour = args.includes('--color') ? [] : ['--no-color'];
@@ -29,7 +37,9 @@ function screenOf(
 
 /** The lines from exchange `number` on, without its heading and the hints. Trees are one word. */
 function from(number: number, text: string): string[] {
-  const rest = text.slice(text.search(new RegExp(`^#${number} `, 'm'))).replace(/\nTo see one exchange.*/s, '');
+  const rest = text
+    .slice(text.search(new RegExp(`^#${number} `, 'm')))
+    .replace(/\n(Changes seen|The capture has requests|To see one exchange).*/s, '');
   const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*/gm, 'TREES').split('\n');
   return lines
     .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}(client |This request only read)/.test(line))
@@ -43,6 +53,7 @@ const orders = (configs: readonly Config[], more: More = {}) => describe(0, 'top
 const inTurn = (...script: readonly ScriptedExchange[]) => script.map((scripted, at) => ({ ...scripted, at }));
 
 const ONE_LINE_EACH = 'Each config is one line of the tree below; -f tree shows all its fields.';
+const BROKER_DEFAULT = "The broker's default is not Kafka's own. It may be set in server.properties.";
 const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'keys that were asked for are listed with unit and source',
@@ -84,6 +95,36 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
     orders([set('x', '1'), set('y', '2', 5)], { version: 0 }),
     ['topic orders: 2 configs', 'x | 1', 'y | 2 | default', 'DescribeConfigs v0 does not say where a value was set.'],
   ],
+  [
+    "a default that isn't Kafka's is listed",
+    orders([...defaults(30), set('retention.ms', '7200000', 5), set('segment.ms', '604800000', 5)]),
+    [
+      'topic orders: 32 configs',
+      "retention.ms | 7200000 (2 h) | the broker's default",
+      'and 31 defaults; -f configs lists them',
+      BROKER_DEFAULT,
+      ONE_LINE_EACH,
+    ],
+  ],
+  [
+    'a key with a space at its end is quoted, and a no-break space is escaped',
+    orders([set('a', '1\u00a02')], { keys: ['a', 'cleanup.policy '] }),
+    ['topic orders', 'a | "1\\u00a02" | set on the topic', 'asked for, but not in the response: "cleanup.policy "'],
+  ],
+  [
+    "loggers are listed where their level isn't their parent's, and are not called set",
+    describe(0, 'logger:1', [
+      ...['root', 'a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((key) => set(key, 'INFO', ON_LOGGER)),
+      ...['kafka', 'kafka.server.Apis'].map((key) => set(key, 'WARN', ON_LOGGER)),
+    ]),
+    [
+      'broker logger 1: 11 configs',
+      'kafka | WARN | set or inherited',
+      'root | INFO | set or inherited',
+      'and 9 loggers at the level of their parent; -f configs lists them',
+      ONE_LINE_EACH,
+    ],
+  ],
   ['an error stands in place of the configs', orders([], { errorCode: 29 }), ['topic orders: TOPIC_AUTHORIZATION_FAILED']],
   [
     'a request without a response says what it asked',
@@ -102,7 +143,9 @@ const REFUSED = orders([], { errorCode: 29 });
 const onlyX = (more: More = {}) => orders([set('x', '1')], more);
 const secret = (value: string) => orders([{ ...set('x', value), isSensitive: true }]);
 const clicks = (...configs: Config[]) => describe(0, 'topic:clicks', configs);
+const withSynonym = (value: string) => orders([{ ...set('x', '1'), synonyms: [set('x', '1'), set('log.x', value, FOR_BROKERS)] }]);
 const changed = (row: string, since = 1) => `${row} | set on the topic | (changed since #${since})`;
+const NO_LONGER_REFUSED = 'no longer TOPIC_AUTHORIZATION_FAILED, which this client got in #2';
 const [TWO, REST] = ['topic orders: 2 configs', '1 other config unchanged'];
 
 const sequences: readonly (readonly [title: string, script: ScriptedExchange[], first: number, expected: string[]])[] = [
@@ -150,12 +193,41 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     2,
     ['topic orders: 1 config', changed('x | <redacted, 3 bytes> → <redacted, 5 bytes>')],
   ],
+  [
+    'a secret of the same length is a change',
+    [secret('old'), secret('new')],
+    2,
+    ['topic orders: 1 config', changed('x | <redacted, 3 bytes>')],
+  ],
+  [
+    'a change of an overridden synonym is shown below its config',
+    [withSynonym('5'), withSynonym('6')],
+    2,
+    ['topic orders: 1 config', 'x | 1 | set on the topic', 'overrides log.x | 5 → 6 | set for all brokers | (changed since #1)'],
+  ],
+  [
+    'of a long value, the part that changed is shown',
+    [orders([set('x', `${'a'.repeat(300)}1b`)]), orders([set('x', `${'a'.repeat(300)}2b`)])],
+    2,
+    [
+      'topic orders: 1 config',
+      'x',
+      `…${'a'.repeat(24)}1b → …${'a'.repeat(24)}2b (302 characters; --full shows all)`,
+      'set on the topic | (changed since #1)',
+    ],
+  ],
+  [
+    'the end of an error is shown beside a change',
+    [both(A, clicks(set('x', '1'))), both(A, describe(0, 'topic:clicks', [], { errorCode: 29 })), both(B, clicks(set('x', '1')))],
+    3,
+    [TWO, changed('x | 1 → 2', 2), REST, 'topic clicks: 1 config', 'x | 1 | set on the topic', NO_LONGER_REFUSED],
+  ],
   ['changed values are escaped', [onlyX(), orders([set('x', '\u001b[2J')])], 2, ['topic orders: 1 config', changed('x | 1 → \\u001b[2J')]],
   [
     'the end of an error is no repeat',
     [onlyX(), REFUSED, onlyX()],
     3,
-    ['topic orders: 1 config', 'x | 1 | set on the topic', 'Tree omitted: the same request as #1.'],
+    ['topic orders: 1 config', 'x | 1 | set on the topic', NO_LONGER_REFUSED, 'Tree omitted: the same request as #1.'],
   ],
   [
     "a client's first error is no repeat",
@@ -197,6 +269,102 @@ test.serial('a change is shown for each listener that tells it', async (t) => {
   ]);
 });
 
+test.serial('a response that was requested before a change is not a change back', async (t) => {
+  const late = { client: '10.0.0.8:40001', script: [{ ...A, at: 1, takes: 2 }] };
+  const text = await screenOf(t, [{ script: [A, { ...B, at: 2 }, { ...B, at: 4 }] }, late], [], 120);
+  t.deepEqual(from(3, text), [
+    TWO,
+    'x | 1 | set on the topic | may be out of date: requested before the response of #2, which said 2',
+    REST,
+    '#4 | repeat of #2 at 22:13:24, same response; from "tool"',
+  ]);
+  t.regex(text, /^ {6}1 → 2 in #2$/m);
+});
+
+test.serial("another host's first error and another server's first response name their addresses", async (t) => {
+  const host = await screenOf(t, [{ script: [REFUSED] }, { client: '10.0.7.44:40001', script: [{ ...REFUSED, at: 1 }] }]);
+  t.regex(host, /#2 .*\n.* at 10\.0\.7\.44:40001 .*\n +topic orders: TOPIC_AUTHORIZATION_FAILED/);
+  const other = { client: '10.0.0.9:40001', server: '10.9.0.1:9092', script: [1, 2].map((at) => ({ ...A, at })) };
+  t.deepEqual(from(2, await screenOf(t, [{ script: [A] }, other])), [
+    '#2 | another server, 10.9.0.1:9092, gave the same response as in #1 at 22:13:21; asked by "tool"',
+    '#3 | repeat of #1 at 22:13:22, same response; from "tool"',
+  ]);
+});
+
+test.serial('under --non-default, removing the last override and setting it again are both changes', async (t) => {
+  const text = await screenOf(
+    t,
+    [{ script: inTurn(onlyX(), orders([set('x', '7', 5)]), orders([set('x', '7', 5)]), onlyX()) }],
+    ['--non-default'],
+  );
+  t.deepEqual(from(2, text), [
+    'topic orders: 1 config',
+    'x | 1 → 7 | default | (changed since #1; was set on the topic)',
+    'topic orders: 1 config',
+    'x | 7 → 1 | set on the topic | (changed since #2; was default)',
+  ]);
+});
+
+test.serial('a cut response says what was not captured, and claims nothing about it', async (t) => {
+  const script = cutResponse(both(orders([...defaults(30), set('x', '1')]), clicks()), 0.5);
+  t.deepEqual(from(1, await screenOf(t, [{ script, closedBy: null }])).slice(0, 5), [
+    'partial: capture ended',
+    'topic orders: 15 of 31 configs',
+    '15 defaults; -f configs lists them',
+    '16 more configs not captured',
+    'topic clicks: not captured',
+  ]);
+});
+
+test.serial('a change is marked among 10,000 topics', async (t) => {
+  const topics = (value: string) =>
+    Array.from({ length: 100 }, (_, part) =>
+      both(
+        ...Array.from({ length: 100 }, (_, at) =>
+          describe(0, `topic:t${100 * part + at}`, [...defaults(33), set('x', part + at === 198 ? value : '1')]),
+        ),
+      ),
+    );
+  const script = inTurn(...topics('1'), ...topics('2').slice(-1));
+  t.regex(await screenOf(t, [{ script }], ['--depth', '0']), /Changes seen in these responses\n +topic t9999: x\n +1 → 2 in #101\n/);
+});
+
+test.serial('--topic leaves other topics out of the table, and counts them', async (t) => {
+  const text = await screenOf(t, [{ script: [both(onlyX(), clicks(set('x', '2')))] }], ['--topic', 'orders', '-f', 'configs']);
+  t.deepEqual(from(1, text).slice(1), ['* x | 1 | set on the topic', 'The filter leaves out 1 other resource.']);
+});
+
+test.serial("--redact doesn't change which defaults are listed", async (t) => {
+  const script = [orders([...defaults(30), set('retention.ms', '7200000', 5), set('segment.ms', '604800000', 5)])];
+  t.regex(await screenOf(t, [{ script }], ['--redact']), /retention\.ms +value-\w+ +the broker's default\n +and 31 defaults/);
+});
+
+test.serial('the orders incident ends with its changes, and points to timeline', async (t) => {
+  const end = (await screen([ORDERS])).split('\n').slice(-24).join('\n');
+  t.regex(end, /^Changes seen in these responses$/m);
+  t.regex(
+    end,
+    /topic orders: retention\.ms\n +604800000 \(7 d\) → 3600000 \(1 h\) in #250 → 86400000 \(1 d\) in #622 → 604800000 \(7 d\) in #870/,
+  );
+  t.regex(end, /topic audit-log, topic clicks and 37 more: max\.message\.bytes/);
+  t.true(end.includes(`kafka-dissect timeline ${ORDERS}`));
+  t.notRegex(await screenOf(t, [{ script: inTurn(A, B) }]), /kafka-dissect timeline/);
+});
+
+test.serial('the closing list shortens a config that changes often', async (t) => {
+  const text = await screenOf(t, [{ script: inTurn(A, B, A, B, A, B, A, B) }]);
+  t.regex(text, /^ +1 → 2 in #2 → 1 in #3 → 2 in #4 → 3 more changes → 2 in #8$/m);
+});
+
+test.serial('-f configs folds repeats on a terminal, and shows synonyms', async (t) => {
+  t.deepEqual(from(1, await screenOf(t, [{ script: inTurn(withSynonym('5'), withSynonym('5')) }], ['-f', 'configs'])), [
+    'topic orders: 1 config; * marks 1 dynamic override',
+    '* x | 1 | set on the topic',
+    'overrides log.x | 5 | set for all brokers',
+    '#2 | repeat of #1 at 22:13:21, same response; from "tool"',
+  ]);
+});
+
 test.serial('a repeated write is not folded, since it may undo another', async (t) => {
   const resource = { resourceType: 2, resourceName: 'orders' };
   const write = (value: string): ScriptedExchange => ({
@@ -231,15 +399,18 @@ test.serial('brokers that disagree are not called a change, and their repeats fo
   ]);
 });
 
-test.serial('beyond MAX_REPEAT_BYTES exchanges are printed in full, and earlier ones still fold', async (t) => {
+test.serial('beyond MAX_REPEAT_BYTES a note says so, exchanges are printed in full, and earlier ones still fold', async (t) => {
   const value = 'v'.repeat(30_000);
-  const topic = (index: number) => describe(0, `topic:t${index}`, [set('x', value)]);
+  const topic = (index: number) => describe(0, `topic:t${index}`, [set('x', value + index)]);
   // A character counts as two bytes.
   const count = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));
   const topics = Array.from({ length: count }, (_, index) => topic(index));
-  const lines = from(count + 1, await screenOf(t, [{ script: inTurn(...topics, topic(count - 1), topic(0)) }], ['--depth', '0']));
-  t.is(lines.at(-2), 'TREES');
-  t.regex(lines.at(-1) ?? '', /repeat of #1 /);
+  const text = await screenOf(t, [{ script: inTurn(...topics, topic(count - 1), topic(0)) }], ['--depth', '0']);
+  const lines = from(count + 1, text);
+  t.is(text.match(/The memory limit for comparing responses is reached/g)?.length, 1);
+  t.is(lines.at(-3), 'TREES');
+  t.regex(lines.at(-2) ?? '', /repeat of #1 /);
+  t.is(lines.at(-1), 'A memory limit was reached, so there may be more changes than are marked.');
 });
 
 test.serial('the first screen of the sample has its value, and the polled incident is short', async (t) => {
@@ -270,15 +441,15 @@ test.serial('a config that is cut short keeps its fields, and the answer says th
 
 test.serial('-f configs on a terminal is a sorted table with its overrides marked', async (t) => {
   const configs = [
-    set('segment.ms', '300000', 5),
+    set('segment.ms', '604800000', 5),
     set('retention.ms', '3600000'),
     { ...set('a.password', null, STATIC), isSensitive: true },
   ];
   t.deepEqual((await screenOf(t, [{ script: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
     '    topic orders: 3 configs; * marks 1 dynamic and 1 static overrides',
-    '    * a.password    (sensitive)     static',
-    '    * retention.ms  3600000 (1 h)   set on the topic',
-    '      segment.ms    300000 (5 min)  default',
+    '    * a.password    (sensitive)      static',
+    '    * retention.ms  3600000 (1 h)    set on the topic',
+    '      segment.ms    604800000 (7 d)  default',
   ]);
 });
 
@@ -310,9 +481,38 @@ for (const format of ['line', 'configs', 'default']) {
   });
 }
 
-test.serial('-f line drops the source before the padding, and keeps who changed what', async (t) => {
-  t.regex(await screen(['-f', 'line', SAMPLE], 80), /^ {4}3 00:20:05 oncall-laptop {3}topic invoices +max\.message\.bytes=2048 +1\.6 ms$/m);
-  t.regex(await screen(['-f', 'line', '--api', '44', ORDERS], 80), /terraform-provider .*\n.*topic orders: retention\.ms=3600000 → done/);
+test.serial('-f line drops the source before it wraps, and keeps who changed what', async (t) => {
+  t.regex(
+    await screen(['-f', 'line', SAMPLE], 100),
+    /^ {4}3 00:20:05\.\d+ oncall-laptop +topic invoices +→ max\.message\.bytes=2048 +1\.6 ms$/m,
+  );
+  t.regex(await screen(['-f', 'line', '--api', '44', ORDERS], 80), /terraform-provider .*topic orders: .*\n +retention\.ms=3600000 → done/);
+});
+
+const REQUEST = / (Envelope:|(Incremental)?AlterConfigs|Produce|Metadata) /;
+
+for (const columns of [80, 100, 120, 160, 200]) {
+  test.serial(`-f line has the same columns in every line at ${columns} columns, and whole addresses`, async (t) => {
+    const text = (await screen(['-f', 'line', '--api', 'all', ORDERS], columns)).replace(/\nTo see one exchange.*/s, '');
+    const entries = text.split(/\n(?= {0,5}\d+ )/);
+    const writes = entries.filter((entry) => REQUEST.test(entry.split('\n')[0] ?? ''));
+    t.true(writes.length > 100);
+    t.is(new Set(writes.map((entry) => entry.search(REQUEST))).size, 1);
+    t.deepEqual(
+      entries.filter((entry) => !entry.includes('→') || (columns >= 120 && !/ 127\.0\.0\.1:\d+ /.test(entry))),
+      [],
+    );
+    t.deepEqual(
+      text.split('\n').filter((line) => columnsOf(line) > columns),
+      [],
+    );
+  });
+}
+
+test.serial('-f line prints an address that is too long for its column below', async (t) => {
+  const server = '[2001:db8:1111:2222:3333:4444:5555:6666]:9092';
+  const text = await screenOf(t, [{ client: '[2001:db8::9]:40000', server, script: [A] }], ['-f', 'line'], 120);
+  t.true(text.includes(`server ${server}\n`));
 });
 
 test.serial('a tree names the operation SET, whose code is 0', async (t) => {

@@ -2,6 +2,7 @@ import { grouped } from '../../base/collections.ts';
 import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../instants.ts';
 import type { BrokerIdentity } from '../model/brokers.ts';
@@ -13,7 +14,7 @@ import { changingKeys, inLogOrder } from '../model/configs/replay.ts';
 import { type Observation, type Run, runsOf } from '../model/configs/series.ts';
 import { isClusterDefault, reported, stored } from '../model/configs/values.ts';
 import type { Scope } from '../scope/scope.ts';
-import { type ConfigOptions, causeMembers, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
+import { authorOf, type ConfigOptions, causeMembers, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
 
 export interface TimelineOptions extends ConfigOptions {
   /** Leaves out the configs for which a broker reported only one value. */
@@ -81,7 +82,7 @@ function startsOf({ resource, facts }: View, history: ConfigHistory, options: Ti
   for (const [key, seen] of all) {
     const runs = isClusterDefault(resource) && !isOfLog(facts) ? withUnset(resource, key, seen) : seen;
     const chosen = runs.flatMap((run, index) => chosenPart(run, scope).map((part): Start => [part, run, runs[index - 1]]));
-    const isDefault = chosen.every(([{ entry }]) => entry.source === DEFAULT_CONFIG);
+    const isDefault = chosen.every(([{ entry }]) => isDefaultConfig(resource.type, entry));
     if (!isWanted(key) || (onlyChanges && chosen.length < 2) || (onlySet && isDefault)) continue;
     for (const [index, [part, run, before]] of chosen.entries()) {
       if (!starts.has(part.first)) starts.set(part.first, []);
@@ -154,7 +155,7 @@ function rowsOf(
   const { server } = log ?? (facts[0] as Description);
   const { name, clusterId }: Pick<BrokerIdentity, 'name' | 'clusterId'> = log ? { ...log, name: METADATA_LOG } : history.servers.of(server);
   const members = { broker: name, ...resourceMembers(resource), key: entry.key, ...(clusterId === null ? {} : { clusterId }) };
-  const shown = (each: Run) => sourced(each.entry, isSecretEntry(each.entry) && !options.showSecrets) as SourcedValue;
+  const shown = (each: Run) => sourced(resource.type, each.entry, isSecretEntry(each.entry) && !options.showSecrets) as SourcedValue;
   // Timestamps in the metadata log have millisecond precision, so use the end of that millisecond as the latest time of the write.
   const first = log && (before || entry.value !== null) ? { ...run.first, nanos: run.first.nanos + 999_000 } : run.first;
   const last = run.last === run.first ? first : run.last;
@@ -184,7 +185,8 @@ function rowsOf(
     brokerKey: entry.fallbacks[0]?.key,
   });
   const span = { from: shown(before), to: shown(run), notBefore: isoTime(before.last), notAfter: isoTime(notAfter) };
-  return [{ type: 'change', ...members, ...span, ...causeMembers(causes, entry.isSensitive, options) }, value];
+  const requests = causeMembers(causes, entry.isSensitive, options);
+  return [{ type: 'change', ...members, ...span, ...requests, ...authorOf(requests) }, value];
 }
 
 /**

@@ -1,8 +1,9 @@
-import type { CauseMembers, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../contract/rows.ts';
+import type { CauseMembers, ChangeAuthor, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../contract/rows.ts';
 import { redactedText } from '../../protocol/decode/content.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { isSecretKey, mayHoldSecret } from '../../protocol/decode/secret-keys.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { isDefaultConfig, type ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
 import { codeName, configSources, resourceTypes } from '../../protocol/schema/enums.ts';
 import type { PacketNames } from '../instants.ts';
 import type { ConfigEntry } from '../model/configs/config-set.ts';
@@ -27,8 +28,17 @@ export function redactable(value: string | null, isHidden: boolean): Redactable 
   return isHidden && value !== null ? { value: redactedText(Buffer.byteLength(value)), valueRedacted: true } : { value };
 }
 
-export function sourced({ value, source }: Pick<ConfigEntry, 'value' | 'source'>, isHidden: boolean): KnownValue {
-  return Object.assign(redactable(value, isHidden), { source, sourceName: source === null ? null : codeName(configSources, source) });
+export function sourced(resourceType: number, config: ReportedConfig, isHidden: boolean): KnownValue {
+  const { value, source } = config;
+  const sourceName = source === null ? null : codeName(configSources, source);
+  return Object.assign(redactable(value, isHidden), { source, sourceName, isDefault: isDefaultConfig(resourceType, config) });
+}
+
+/** The members that repeat the sender of a change's requests, so that a CSV has plain columns for it. */
+export function authorOf({ by, inherited }: Pick<ChangeRow, 'by' | 'inherited'>): ChangeAuthor {
+  const [first, ...others] = by.length > 0 ? by : inherited;
+  const common = (member: keyof ChangeAuthor) => (first && others.every((other) => other[member] === first[member]) ? first[member] : null);
+  return { clientId: common('clientId'), principal: common('principal') };
 }
 
 /** Whether a described value is a secret: the broker marked it as sensitive, or its key and type suggest a secret. */

@@ -1,17 +1,18 @@
 import { grouped, unique } from '../../base/collections.ts';
-import type { DifferenceRow } from '../../contract/rows.ts';
+import type { DifferenceRow, SideValue } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import { nanosSince } from '../../filters/moment.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
-import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
+import { hasChanged, isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
+import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { serverAt } from '../entities/servers.ts';
 import { compareTimes } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
 import type { ConfigEntry } from '../model/configs/config-set.ts';
 import type { ConfigChange, ConfigResource, Description } from '../model/configs/facts.ts';
-import { isSameValue, ownSource } from '../model/configs/values.ts';
+import { ownSource } from '../model/configs/values.ts';
 import type { Server } from '../model/server.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -63,14 +64,16 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
   const [lefts, rights] = [resourcesOf(left), new Set(resourcesOf(right))];
   const rows: DifferenceRow[] = [];
   let [shared, compared, neverAsked] = [0, 0, 0];
-  const shown = (seen: Seen | undefined) =>
-    seen ? Object.assign(sourced(seen.entry, isSecretEntry(seen.entry) && !options.showSecrets), { time: isoTime(seen.at) }) : null;
+  const shown = (type: number, { entry, at }: Seen): SideValue => {
+    const isSensitive = isSecretEntry(entry);
+    return Object.assign(sourced(type, entry, isSensitive && !options.showSecrets), { time: isoTime(at), isSensitive });
+  };
   const rightName = right.side.kind === 'broker' ? right.side.broker : right.side.kind === 'topic' ? right.side.topic : null;
   for (const resource of lefts) {
     const other = right.cluster.configs.get(resource.type, rightName ?? resource.name);
     if (other === undefined || !rights.has(other)) continue;
     shared++;
-    const names = left.side.kind === 'topic' ? { topics: [resource.name, other.name] } : {};
+    const names = rightName === null ? {} : { [resource.type === TOPIC ? 'topics' : 'brokers']: [resource.name, other.name] };
     const [ofLeft, ofRight] = [descriptionsOf(left, resource), descriptionsOf(right, other)];
     const { configs } = ofLeft[0] as Description;
     if ([...ofLeft, ...ofRight].every((description) => description.configs === configs)) {
@@ -91,8 +94,9 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
       if (known.length === 0) neverAsked++;
       else compared++;
       const found = known.find(([one, two]) => differ(one?.entry, two?.entry));
-      if (found === undefined || (options.onlySet && found.every((seen) => !seen || seen.entry.source === DEFAULT_CONFIG))) continue;
-      rows.push({ type: 'difference', ...resourceMembers(resource), key, left: shown(found[0]), right: shown(found[1]), ...names });
+      if (found === undefined || (options.onlySet && found.every((seen) => !seen || isDefaultConfig(resource.type, seen.entry)))) continue;
+      const [one = null, two = null] = found.map((seen) => seen && shown(resource.type, seen));
+      rows.push({ type: 'difference', ...resourceMembers(resource), key, left: one, right: two, ...names });
     }
   }
   const outdated = new Set([left, right].flatMap(outdatedIn)).size;
@@ -161,9 +165,7 @@ function snapshotOf(descriptions: readonly Description[]): Snapshot {
 }
 
 function differ(one: ConfigEntry | undefined, other: ConfigEntry | undefined): boolean {
-  if (one === undefined || other === undefined) return one !== other;
-  if (one.source !== null && other.source !== null && one.source !== other.source) return true;
-  return one.value !== other.value && !isSameValue(one.value, other.value);
+  return one === undefined || other === undefined ? one !== other : hasChanged(one, other);
 }
 
 function byName(one: DifferenceRow, other: DifferenceRow): number {

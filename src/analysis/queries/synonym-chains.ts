@@ -1,6 +1,7 @@
 import { grouped } from '../../base/collections.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { compareTimes, elapsed } from '../instants.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
@@ -40,14 +41,14 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
         }));
         const agree = grouped(chains, ({ chain }) => chain).length === 1;
         for (const { server, chain } of agree ? chains.slice(0, 1) : chains) {
-          if (chain.length === 0 || (onlySet && chain[0]?.source === DEFAULT_CONFIG)) continue;
+          if (chain[0] === undefined || (onlySet && isDefaultConfig(type, chain[0]))) continue;
           yield {
             type: 'synonyms',
             ...resourceMembers(resource),
             key,
             broker: agree ? null : servers.of(server).name,
             clusterId: parts.size > 1 ? servers.clusterIdOf(server) : null,
-            synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourced(synonym, false) })),
+            synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourced(type, synonym, false) })),
           };
         }
       }

@@ -1,12 +1,12 @@
 import type { HistoryRow, TimelineRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
-import { DEFAULT_CONFIG } from '../../protocol/schema/enums.ts';
+import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { compareTimes, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ConfigChange } from '../model/configs/facts.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { brokerRows, type TimelineOptions } from './broker-values.ts';
-import { type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
+import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
 import { deletionMembers } from './config-writes.ts';
 
 /** The cluster's config history and the values that each broker reported, in order of time. Rows are generated on demand. */
@@ -32,12 +32,16 @@ function knownAt({ notAfter, previous }: ConfigChange): ConfigChange['at'] {
 }
 
 function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
-  return chosenChanges(scope).filter(({ from, to }) => !onlySet || from.source !== DEFAULT_CONFIG || to.source !== DEFAULT_CONFIG);
+  const hasOnlyDefaults = ({ resource, key, from, to }: ConfigChange) =>
+    [from, to].every((state) => isDefaultConfig(resource.type, { key, ...state }));
+  return chosenChanges(scope).filter((change) => !onlySet || !hasOnlyDefaults(change));
 }
 
 function historyRow(change: ConfigChange, cluster: Cluster, options: ConfigOptions): HistoryRow {
   const { by: write, edit, inherited, isSecret } = change;
-  const shown = (state: ConfigChange['from']) => Object.assign(sourced(state, isSecret && !options.showSecrets), { isSet: state.isSet });
+  const shown = (state: ConfigChange['from']) =>
+    Object.assign(sourced(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), { isSet: state.isSet });
+  const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
   const clusterId = cluster.configs.history.servers.clusterIdOf(change.server);
   return {
     type: 'history',
@@ -50,9 +54,10 @@ function historyRow(change: ConfigChange, cluster: Cluster, options: ConfigOptio
     isSensitive: isSecret,
     notBefore: isoTime(change.notBefore),
     notAfter: isoTime(change.notAfter),
-    ...causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options),
+    ...causes,
     evidence: change.evidence,
     effect: change.effect,
     ...deletionMembers(write, cluster, options),
+    ...authorOf(causes),
   };
 }

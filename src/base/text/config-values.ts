@@ -22,15 +22,38 @@ export function meaningOf(key: string, value: string | null): string {
   return quantity === null || quantity.startsWith(`${value} `) ? '' : quantity;
 }
 
+/** White space other than U+0020, and format characters such as U+200B. They can't be told from a space, or from nothing. */
+const INVISIBLE = /[^\S ]|\p{Cf}/gu;
+
+/** Replaces invisible characters with JSON escapes. */
+export function escapeInvisible(text: string): string {
+  return text.replace(INVISIBLE, (found) => found.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`));
+}
+
+/** A key or value as it is. If it is empty, has a space at either end or has an invisible character, it is quoted and escaped as in JSON. */
+export function visibleText(text: string): string {
+  return /^$|^ | $/.test(text) || text.search(INVISIBLE) >= 0 ? escapeInvisible(JSON.stringify(text)) : text;
+}
+
+/** A broker sends null in place of every sensitive value (`ConfigHelper.createBrokerConfigEntry`). */
+export const SENSITIVE = '(sensitive)';
+
+/** A described value in any text format. */
+export function describedValueText(value: string | null, isSensitive: boolean): string {
+  return value !== null ? visibleText(value) : isSensitive ? SENSITIVE : nonBreaking('(no value)');
+}
+
 /** A longer text may be wrapped after its `=`. */
 const MAX_UNBROKEN_LENGTH = 40;
 
 /** `retention.ms = 3600000 (1 h)` */
 export function configText(key: string, value: string | null): string {
   const meaning = meaningOf(key, value);
-  const text = `${nonBreaking(`${key} =`)} ${value === '' ? '""' : (value ?? 'null')}${meaning === '' ? '' : ` ${nonBreaking(`(${meaning})`)}`}`;
+  const text = `${nonBreaking(`${visibleText(key)} =`)} ${value === null ? 'null' : visibleText(value)}${meaning === '' ? '' : ` ${nonBreaking(`(${meaning})`)}`}`;
   return text.length > MAX_UNBROKEN_LENGTH ? text : nonBreaking(text);
 }
+
+export const BROKER_DEFAULT = "the broker's default";
 
 const sources: Readonly<Record<string, string>> = {
   DYNAMIC_TOPIC_CONFIG: 'set on the topic',
@@ -38,12 +61,17 @@ const sources: Readonly<Record<string, string>> = {
   DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all brokers',
   STATIC_BROKER_CONFIG: 'static broker config',
   DEFAULT_CONFIG: "Kafka's default",
-  DYNAMIC_BROKER_LOGGER_CONFIG: 'set on the logger',
+  // Brokers give all loggers this source.
+  DYNAMIC_BROKER_LOGGER_CONFIG: 'set or inherited',
   DYNAMIC_CLIENT_METRICS_CONFIG: 'set on the client metrics',
   DYNAMIC_GROUP_CONFIG: 'set on the group',
 };
 
-/** Describes a config source: `set on the topic`. Null means unknown, as in DescribeConfigs version 0. */
-export function sourceText(sourceName: string | null): string {
+/**
+ * Describes a config source: `set on the topic`. Null means unknown, as in DescribeConfigs version 0. `isDefault` is the verdict of
+ * `isDefaultConfig`, which may contradict the source.
+ */
+export function sourceText(sourceName: string | null, isDefault = true): string {
+  if (sourceName === 'DEFAULT_CONFIG' && !isDefault) return BROKER_DEFAULT;
   return sourceName === null ? 'source unknown' : (sources[sourceName] ?? sourceName);
 }

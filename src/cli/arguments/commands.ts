@@ -14,6 +14,7 @@ export const DEFAULT_COMMAND = defineCommand({
   examples: [
     ['$0 capture.pcap', 'each DescribeConfigs: its configs and its tree'],
     ['$0 capture.pcap | jq .request', 'NDJSON, one exchange per line'],
+    ['$0 --rows config -f csv capture.pcap', 'one row per config, for a spreadsheet'],
     ['$0 -f line capture.pcap', 'one line per exchange'],
     ["$0 --topic orders --key '*.ms' a.pcap", 'some configs of one topic'],
     ['$0 --error --client-id billing-report a.pcap', 'the errors that a client got'],
@@ -86,7 +87,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     examples: [
       ['$0 timeline capture.pcap', 'every change that was seen'],
       ['$0 timeline --topic orders --key retention.ms capture.pcap', 'who changed it, and when'],
-      [`$0 timeline a.pcap | jq 'select(.type == "history") | .by'`, 'the requests that made the changes'],
+      ['$0 timeline --rows history -f csv capture.pcap', 'the changes and their authors, for a spreadsheet'],
     ],
     options: options.timelineOptions,
     keepsModel: true,

@@ -1,4 +1,5 @@
-import type { SummaryRow } from '../../contract/rows.ts';
+import type { AccessChangeRow } from '../../contract/access-rows.ts';
+import type { DifferenceRow, SummaryRow, TimelineRow, UnseenRow } from '../../contract/rows.ts';
 import type { TrafficRow } from '../../contract/traffic-rows.ts';
 import { apiKeyNamed } from '../../protocol/schema/api-keys.ts';
 import { UsageError } from '../usage-error.ts';
@@ -70,10 +71,13 @@ export const filterOptions = {
   client: listFilter('ADDRESSES', 'Only clients at these addresses: 10.0.0.9, 10.0.0.0/8, 2001:db8::/32, 10.0.0.9:51234'),
   server: listFilter('ADDRESSES', 'Only brokers at these addresses or ports: 10.0.0.1:9092, 9092'),
   resource: listFilter('TYPE:NAME', "Only these resources: topic:orders, broker:1, group:'app-*', or of any type 'orders*'"),
-  topic: listFilter('NAMES', 'Only these topics: short for --resource topic:NAME'),
+  topic: listFilter(
+    'NAMES',
+    'Only these topics: short for --resource topic:NAME. An exchange in NDJSON stays whole, with its other topics; --rows config has only these',
+  ),
   group: listFilter('NAMES', 'Only these consumer groups: short for --resource group:NAME'),
   key: listFilter('KEYS', "Only these config keys: retention.ms, 'retention.*', /\\.ms$/; the others are left out, and counted"),
-  'non-default': flag('Filters', 'Only configs that override the default (unreliable in DescribeConfigs v0)'),
+  'non-default': flag('Filters', "Only configs that don't have Kafka's default (DescribeConfigs v0 may keep defaults too)"),
   error: {
     ...listFilter('ERRORS', 'Only responses with an error: any, or these: 29, TOPIC_AUTHORIZATION_FAILED, TopicAuthorizationException'),
     requiresArg: false,
@@ -124,10 +128,14 @@ const messageOptions = {
 
 export const dissectOptions = {
   ...formatOptions(
-    ['tree', 'ndjson', 'line', 'configs'],
+    ['tree', 'ndjson', 'line', 'configs', 'csv'],
     'Output format (default: results and trees, with repeats merged, on a terminal; ndjson otherwise). ' +
-      'tree prints every field of every exchange, line one line per exchange, configs one per config',
+      'tree prints every field of every exchange, line one line per exchange, configs one per config, csv the rows of --rows config',
   ),
+  rows: {
+    ...outputChoice('TYPE', ['config'], 'Print one flat row for each config that matches the filters, as NDJSON or CSV'),
+    conflicts: 'write',
+  },
   ...captureOptions,
   ...apiOptions,
   ...filterOptions,
@@ -196,12 +204,23 @@ export const traceOptions = {
   full: flag('Output', 'Also show setup and housekeeping that succeeded, such as ApiVersions and FindCoordinator'),
 };
 
-export const timelineOptions = { ...answerOptions };
+export const timelineOptions = {
+  ...answerOptions,
+  rows: rowsOption<(TimelineRow | AccessChangeRow | UnseenRow)['type']>([
+    'history',
+    'change',
+    'value',
+    'aclChange',
+    'quotaChange',
+    'unseen',
+  ]),
+};
 
 export const diffOptions = {
   left: value('Comparison', 'SIDE', 'One side: @TIME, topic:NAME, broker:ID, server:ADDRESS:PORT or a capture'),
   right: value('Comparison', 'SIDE', 'The other side, of the same kind'),
   ...answerOptions,
+  rows: rowsOption<(DifferenceRow | UnseenRow)['type']>(['difference', 'unseen']),
 };
 
 export const reportOptions = {

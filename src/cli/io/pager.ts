@@ -101,10 +101,15 @@ function startPager(command: string): PagerProcess | null {
   return child;
 }
 
-/** Queues a copy of the bytes. We can't write synchronously: on Windows a pipe to a child has no descriptor (Node's stream_wrap.h). */
+/**
+ * Waits until the pager has read the bytes, because the output of one exchange can be hundreds of megabytes. On Windows a pipe to a child has
+ * no descriptor (Node's stream_wrap.h), so there a copy is queued.
+ */
 function send(pipe: Writable, bytes: Uint8Array): void {
   if (pipe.destroyed) throw new OutputError(Object.assign(new Error('the pager has quit'), { code: 'EPIPE' }));
-  pipe.write(Buffer.from(bytes));
+  const { fd = -1 } = (pipe as Writable & { readonly _handle?: { readonly fd?: number } })._handle ?? {};
+  if (fd >= 0) writeAll(fd, bytes);
+  else pipe.write(Buffer.from(bytes));
 }
 
 /** Whether the text fits on the screen and leaves a line for the prompt. */

@@ -1,7 +1,7 @@
 import { writeSync } from 'node:fs';
 
-/** How long to sleep before a full non-blocking pipe is tried again. */
-const RETRY_MILLIS = 1;
+/** How long to sleep before a full non-blocking pipe is tried again. The time doubles while it stays full, as when a person reads a page. */
+const [FIRST_RETRY_MILLIS, LONGEST_RETRY_MILLIS] = [1, 32];
 
 /** A write failed, for example because the pipe has no reader, the disk is full, or the descriptor is closed. */
 export class OutputError extends Error {
@@ -20,7 +20,8 @@ export class OutputError extends Error {
 
   /** The reader closed the pipe early, as `head` does. */
   get readerGone(): boolean {
-    return this.code === 'EPIPE';
+    // The pipe to a pager is a socket, which is reset if it is closed with unread bytes (unix(7)).
+    return this.code === 'EPIPE' || this.code === 'ECONNRESET';
   }
 }
 
@@ -30,13 +31,16 @@ export class OutputError extends Error {
  */
 export function writeAll(fd: number, bytes: Uint8Array, output = 'stdout'): void {
   let at = 0;
+  let millis = FIRST_RETRY_MILLIS;
   while (at < bytes.length) {
     try {
       at += writeSync(fd, bytes, at);
+      millis = FIRST_RETRY_MILLIS;
     } catch (error) {
       const cause = error as NodeJS.ErrnoException;
       if (cause.code !== 'EAGAIN') throw new OutputError(cause, output);
-      sleep(RETRY_MILLIS);
+      sleep(millis);
+      millis = Math.min(2 * millis, LONGEST_RETRY_MILLIS);
     }
   }
 }

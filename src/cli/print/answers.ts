@@ -10,6 +10,7 @@ import type { answerOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
+import { UsageError } from '../usage-error.ts';
 import { filterHeading, noMatchLines, shownOptions } from './filter-notes.ts';
 import { timeStyle } from './time-style.ts';
 
@@ -22,6 +23,14 @@ export function formatOf({ format }: AnswerArguments, { terminal }: Streams): No
 
 export function printsTables(parsed: AnswerArguments, streams: Streams): boolean {
   return ['table', 'markdown'].includes(formatOf(parsed, streams));
+}
+
+/** Makes NDJSON the default format for `--rows`, unless the type is one of `tableRows`. Throws {@link UsageError} if it has no table. */
+export function withRowFormat<Given extends AnswerArguments>(parsed: Given, tableRows: readonly string[]): Given {
+  const { rows, format = 'ndjson' } = parsed;
+  if (rows === undefined || tableRows.includes(rows)) return parsed;
+  if (format !== 'ndjson' && format !== 'csv') throw new UsageError(`--rows ${rows} has no table of its own: use --format csv or ndjson`);
+  return { ...parsed, format };
 }
 
 /** Renders a command's rows as text for people. */
@@ -37,8 +46,8 @@ interface Tables<Row> {
   readonly show: ShowRows<Row>;
 }
 
-/** Formats rows as CSV. Iterates over the rows several times. */
-type WriteSheet = (rows: () => Iterable<object>) => Iterable<string>;
+/** Formats rows as CSV. Iterates over the rows several times, and returns their types. */
+type WriteSheet = (rows: () => Iterable<object>) => Generator<string, readonly unknown[]>;
 
 /** Prints rows in the format that the options ask for: NDJSON, terminal tables, Markdown or CSV. */
 export class RowPrinter<Row extends object> {
@@ -100,7 +109,8 @@ export class RowPrinter<Row extends object> {
     if (this.#sheet !== null) {
       // A generator can be read only once.
       const rows = 'next' in found ? [...found] : found;
-      yield* this.#sheet(() => this.#chosen(rows));
+      const types = yield* this.#sheet(() => this.#chosen(rows));
+      if (types.length > 1) this.#run.note([`this CSV has ${types.length} tables; for one, add --rows with one of: ${types.join(', ')}`]);
     } else for (const row of this.#chosen(found)) yield `${safeJson(row)}\n`;
     if (!this.#hasMatch) this.#run.note(noMatchLines(scope, this.#run).map((line, at) => (at === 0 ? line : `  ${line}`)));
   }

@@ -3,6 +3,7 @@ import { unwrapped } from '../../base/text/no-break.ts';
 import { countText, many } from '../../base/text/quantities.ts';
 import { commandText } from '../../base/text/shell.ts';
 import { isoTime } from '../../contract/time.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { wrapText } from '../../output/wrap.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -28,7 +29,7 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
     run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
   };
   const everyApi = ['--api', 'all', '-f', 'line'];
-  const { kafka, tls } = totals.connections;
+  const [{ kafka }, tls] = [totals.connections, undecryptedCount(totals)];
   if (kafka === 0 && tls > 0 && run.streams.errorTerminal !== null) {
     const hasKeyLog = run.inputs.keyLogs.length > 0;
     if (!hasKeyLog) run.markReported(['not-kafka']);

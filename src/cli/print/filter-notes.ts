@@ -3,6 +3,7 @@ import { filterWords, type OptionWords, withOptions, withPlaceholders } from '..
 import { unwrapped } from '../../base/text/no-break.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { commandText } from '../../base/text/shell.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
 import type { Run } from '../run/run.ts';
@@ -38,7 +39,7 @@ export function noMatchLines(scope: Scope, run: Run): string[] {
   const { filter } = scope;
   const { record } = scope.cluster.capture;
   if (filter === null || !record?.packets || !scope.matchesNothing) return [];
-  const { tls } = record.connections;
+  const tls = undecryptedCount(record);
   return [
     `Nothing matches ${filterText(filter, run)}.`,
     ...filterHints(filter, record, run),

@@ -1,8 +1,10 @@
+import { many } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { dissectOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';
@@ -16,6 +18,8 @@ export type PrintArguments = Parsed<typeof dissectOptions>;
 /** Prints into the run's writer. */
 export interface ExchangePrinter {
   exchange(exchange: DecodedExchange): void;
+  /** Present if the printer compares exchanges. Whether printing this one would show a changed config, a new error or the end of one. */
+  readonly hasNews?: (exchange: DecodedExchange) => boolean;
   /** To be called after the last exchange. */
   finish?(): Promise<void>;
   /** Present with `--events`. */
@@ -25,6 +29,7 @@ export interface ExchangePrinter {
 /** A printer of text for people. */
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
+  hasNews?(exchange: DecodedExchange): boolean;
   /** Prints any buffered output. */
   finish?(): void;
 }
@@ -34,11 +39,13 @@ const printers = { tree: treePrinter, line: linePrinter, configs: configsPrinter
 /** The printer that the options ask for. */
 export async function createPrinter(parsed: PrintArguments, run: Run): Promise<ExchangePrinter> {
   const format = chosenFormat(parsed, run.streams);
+  if (format === 'csv' || parsed.rows !== undefined) return rowPrinter(format === 'csv' ? format : 'ndjson', parsed, run);
   if (format === 'ndjson') return ndjsonPrinter(parsed, run);
   const printer = await printers[format](parsed, run);
   const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
   let firstNumber: number | null = null;
   return {
+    ...(printer.hasNews && { hasNews: printer.hasNews.bind(printer) }),
     exchange(exchange) {
       firstNumber ??= exchange.number;
       printer.print(exchange);
@@ -47,7 +54,8 @@ export async function createPrinter(parsed: PrintArguments, run: Run): Promise<E
     async finish() {
       printer.finish?.();
       if (firstNumber === null || !showsNumbers) return;
-      const { printShowHint } = await import('./show-hint.ts');
+      const { printShowHint, printTimelineHint } = await import('./closing-hints.ts');
+      if (printer.hasNews) await printTimelineHint(parsed, run);
       await printShowHint(firstNumber, parsed, run);
     },
   };
@@ -58,7 +66,14 @@ export function chosenFormat(parsed: PrintArguments, { terminal }: Streams): Non
   if (parsed.events && parsed.format !== undefined && parsed.format !== 'ndjson') {
     throw new UsageError(`--events adds lines of NDJSON, which a ${parsed.format} has no place for: use --format ndjson`);
   }
-  const format = parsed.format ?? (parsed.events || terminal === null ? 'ndjson' : 'tree');
+  const format = parsed.format ?? (parsed.events || parsed.rows !== undefined || terminal === null ? 'ndjson' : 'tree');
+  if (parsed.rows !== undefined && format !== 'ndjson' && format !== 'csv') {
+    throw new UsageError(`--rows prints NDJSON or CSV, not the format ${format}: use --format csv, or leave --format out`);
+  }
+  const { api = 'all' } = parsed;
+  if ((parsed.rows !== undefined || format === 'csv') && api !== 'all' && !api.has(DESCRIBE_CONFIGS)) {
+    throw new UsageError('config rows come from DescribeConfigs, which --api leaves out; for writes, use timeline --rows history');
+  }
   for (const [option, given] of [
     ['--hex', parsed.hex],
     ['--depth', parsed.depth !== undefined],
@@ -91,6 +106,26 @@ function ndjsonPrinter(parsed: PrintArguments, { writer, inputs }: Run): Exchang
   };
 }
 
+async function rowPrinter(format: 'ndjson' | 'csv', parsed: PrintArguments, run: Run): Promise<ExchangePrinter> {
+  const { ConfigRecordPrinter } = await import('../../output/config-records.ts');
+  const printer = new ConfigRecordPrinter(run.writer.buffer, format, parsed.showSecrets ?? false);
+  return {
+    ...ndjsonPrinter(parsed, run),
+    exchange(exchange) {
+      printer.print(exchange);
+      run.writer.recordEnded();
+    },
+    async finish() {
+      const { errors, incomplete } = printer.missing;
+      const causes = [
+        errors > 0 && `${many(errors, 'result')} with an error (see --error)`,
+        incomplete > 0 && `${many(incomplete, 'exchange')} without a whole response (see --status partial,unanswered)`,
+      ].filter(Boolean);
+      if (causes.length > 0) run.note([`rows are missing for ${causes.join(' and ')}`]);
+    },
+  };
+}
+
 export async function treeOptions(parsed: PrintArguments, streams: Streams): Promise<TreeOptions> {
   return {
     width: terminalWidth(streams),
@@ -112,7 +147,7 @@ async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: 
     return new TreePrinter(writer.buffer, options);
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, options, inputs.isLive);
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false });
 }
 
 async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }: Run): Promise<TextPrinter> {
@@ -126,12 +161,12 @@ async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }
   });
 }
 
-async function configsPrinter(parsed: PrintArguments, { writer, streams }: Run): Promise<TextPrinter> {
+async function configsPrinter(parsed: PrintArguments, { writer, streams, inputs }: Run): Promise<TextPrinter> {
   const options = await treeOptions(parsed, streams);
   if (streams.terminal === null) {
     const { ConfigsPrinter } = await import('../../output/line/config-lines.ts');
     return new ConfigsPrinter(writer.buffer, { ...options, times: timeStyle(parsed, 'configs') });
   }
-  const { ConfigTablePrinter } = await import('../../output/exchanges/config-table-printer.ts');
-  return new ConfigTablePrinter(writer.buffer, options);
+  const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true });
 }

@@ -1,5 +1,6 @@
 import { countText, many } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 import { lossTexts } from '../../output/losses.ts';
 
@@ -28,10 +29,13 @@ export class ClosingNote {
 
   /** A headline and a line for each loss; none if nothing was lost. */
   lossLines(): string[] {
-    const losses = this.#records.flatMap(({ lost, connections: { tls } }) => [
-      ...lossTexts(lost, this.#reported),
-      ...(tls === 0 || this.#reported.has('not-kafka') ? [] : [`${many(tls, 'TLS connection')} not decrypted (see --keylog)`]),
-    ]);
+    const losses = this.#records.flatMap((record) => {
+      const tls = this.#reported.has('not-kafka') ? 0 : undecryptedCount(record);
+      return [
+        ...lossTexts(record.lost, this.#reported),
+        ...(tls === 0 ? [] : [`${many(tls, 'TLS connection')} not decrypted (see --keylog)`]),
+      ];
+    });
     return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
   }
 

@@ -90,6 +90,22 @@ function realPath(path: string): string {
   }
 }
 
+/** The key log that is named like a capture, or else the only one in its folder with "key" in its name. */
+export function keyLogBeside(capture: string): string | undefined {
+  const stem = `${basename(capture).replace(CAPTURE_NAME, '')}.`;
+  try {
+    const names = readdirSync(dirname(capture));
+    const keyLogsAmong = (some: readonly string[]) =>
+      some.map((name) => join(dirname(capture), name)).filter((path) => holdsKeyLog(inputNamed(path)));
+    const [namesake] = keyLogsAmong(names.filter((name) => name.startsWith(stem)));
+    const others = keyLogsAmong(names.filter((name) => /key/i.test(name)).slice(0, MAX_FOLDER_ENTRIES));
+    return namesake ?? (others.length === 1 ? others[0] : undefined);
+  } catch {
+    // This is only a hint, and a file may be readable in a folder that isn't.
+    return undefined;
+  }
+}
+
 function holdsKeyLog({ name, kind }: Input): boolean {
   try {
     return kind === 'file' && isKeyLog(beginningOf(name, DESCRIBED_BYTES));

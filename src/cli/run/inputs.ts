@@ -3,7 +3,7 @@ import type { captureOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';
 import { UsageError } from '../usage-error.ts';
 import { InputError } from './input-error.ts';
-import { CAPTURE_NAME, type Input, inputNamed, type ResolvedWord, resolveWord } from './input-files.ts';
+import { CAPTURE_NAME, type Input, inputNamed, keyLogBeside, type ResolvedWord, resolveWord } from './input-files.ts';
 
 const MISPLACED_KEY = 'the word after --redact is not a file: if it is the key, write --redact=KEY';
 
@@ -65,6 +65,12 @@ export class Inputs {
   get words(): string[] {
     const given = this.#resolved.flatMap(({ word, captures }) => (captures[0]?.kind === 'interface' ? ['-i', word] : [word]));
     return [...this.#optionKeyLogs.flatMap(({ name }) => ['--keylog', name]), ...given];
+  }
+
+  /** A key log in the folder of the first capture, which is not used unless it is named. */
+  get keyLogBeside(): string | undefined {
+    const [first] = this.#captures;
+    return first?.kind === 'file' ? keyLogBeside(first.name) : undefined;
   }
 
   /** All paths that are read, and so must not be overwritten. */

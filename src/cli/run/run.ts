@@ -1,4 +1,7 @@
+import { unwrapped } from '../../base/text/no-break.ts';
+import { commandText } from '../../base/text/shell.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import type { Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
@@ -53,6 +56,8 @@ export class Run {
   readonly #closingNote: ClosingNote | null;
   #hasNotes = false;
   #conclusion = '';
+  /** A key log beside a capture whose TLS connections were not decrypted. */
+  #keyLogHint: string | undefined;
   #current: { readonly reading: Reading; readonly names: readonly string[]; stop(): void } | null = null;
   #progress: Progress | null = null;
   #exitCode: ExitCode = ExitCode.ok;
@@ -72,6 +77,8 @@ export class Run {
     }
     if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
     else run.#closeBriefly(run.#closingNote);
+    if (run.#keyLogHint !== undefined)
+      run.note([`a key log lies beside the capture; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
     streams.stderr(run.#conclusion);
     return run.#signalCode ?? run.#exitCode;
   }
@@ -163,7 +170,8 @@ export class Run {
     // If no capture could be opened, print only the errors and no closing summary.
     if (record.packets > 0 || !log.hasErrors) reporter.closingLines = summaryLines(record, { countedApi, isTerminal });
     // If no Kafka traffic was read, the warnings explain why. TLS without a key log needs no such explanation.
-    const { kafka, tls } = record.connections;
+    const [{ kafka }, tls] = [record.connections, undecryptedCount(record)];
+    if (tls > 0 && keyLogs.length === 0) this.#keyLogHint = inputs.keyLogBeside;
     reporter.explainsResult = kafka === 0 && (tls === 0 || keyLogs.length > 0);
     if (log.hasErrors) this.#exitCode ||= ExitCode.unreadable;
     if (log.hasLosses && this.#parsed.strict) this.#exitCode ||= ExitCode.lossy;

@@ -1,4 +1,5 @@
 import type { AccessChangeRow } from '../access-rows.ts';
+import type { ConfigRecord } from '../config-row.ts';
 import type { ExchangeDetailRecord } from '../exchange-detail.ts';
 import type { FrameLine } from '../frame-line.ts';
 import type { DiagnosticRecord, ExchangeRecord, SummaryRecord } from '../records.ts';
@@ -9,6 +10,7 @@ import type { TrafficRow } from '../traffic-rows.ts';
 /** Any line of NDJSON. The JSON Schema has a definition for each member of this union, named by its `type`. */
 export type PrintedRecord =
   | ExchangeRecord
+  | ConfigRecord
   | DiagnosticRecord
   | SummaryRecord
   | SummaryRow

@@ -1,60 +1,103 @@
-import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { BROKER_DEFAULT, describedValueText, meaningOf, sourceText, visibleText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
-import type { ShownConfig } from '../shown-configs.ts';
-import { quoteText } from '../text.ts';
+import { type ShownConfig, type ShownValue, sourceNameOf } from '../shown-configs.ts';
 import type { ConfigRow } from './config-table.ts';
-import type { ConfigDifference } from './repeats.ts';
+import { type ConfigDifference, overriddenSynonyms } from './differences.ts';
 
 /** Characters of a value that are shown without `--full`, about three lines of a narrow terminal. A certificate would fill the screen. */
 const MAX_VALUE_CHARACTERS = 210;
+/** How much of two long values is shown on each side of the part in which they differ. */
+const CONTEXT_CHARACTERS = 24;
+const OVERRIDDEN = '  overrides ';
 
-/** `unknown` is for version 0, which has only a flag for defaults, and for sources that Kafka has no name for. */
-export type Origin = 'dynamic' | 'static' | 'default' | 'unknown';
-
-export function originOf({ source, isDefault }: ShownConfig): Origin {
-  if (isDefault) return 'default';
-  if (source === 'STATIC_BROKER_CONFIG') return 'static';
-  return source?.startsWith('DYNAMIC_') ? 'dynamic' : 'unknown';
+/** Whether the value is known not to be Kafka's default. */
+export function isOverride({ origin }: ShownValue): boolean {
+  return origin === 'dynamic' || origin === 'static' || origin === 'broker-default';
 }
 
-export function configRow(config: ShownConfig, full: boolean): ConfigRow {
-  const origin = originOf(config);
-  const isOverride = origin === 'dynamic' || origin === 'static';
-  return { key: config.key, value: valueText(config, full), source: originText(config), change: '', isOverride };
+export function configRow(config: ShownValue, full: boolean): ConfigRow {
+  return {
+    key: visibleText(config.key),
+    value: valueText(config, full),
+    source: originText(config),
+    change: '',
+    isOverride: isOverride(config),
+  };
 }
 
-/**
- * The row of a config that differs from an earlier response. It is labelled a change only if both responses came from the same server,
- * because brokers may disagree.
- */
-export function differenceRow({ key, before, after, since }: ConfigDifference, server: string, full: boolean): ConfigRow {
-  const rowOf = (config: ShownConfig | null) =>
-    config === null ? { key, value: '(not listed)', source: '', change: '', isOverride: false } : configRow(config, full);
-  const [old, row] = [rowOf(before), rowOf(after)];
-  if (since.server !== server) {
-    const oldText = [old.value, old.source !== row.source && old.source].filter(Boolean).join(', ');
-    return { ...row, change: `differs from #${since.number}, where ${since.server} said ${oldText}` };
+/** The rows below a config: the broker's key that its value comes from, and the values that it overrides. A default has none. */
+export function synonymRows(config: ShownConfig, withDefaults: boolean, full: boolean): ConfigRow[] {
+  if (config.origin === 'default') return [];
+  const overridden = overriddenSynonyms(config);
+  return config.synonyms.flatMap((synonym) => {
+    const isInEffect = !overridden.includes(synonym);
+    const isShown = isInEffect
+      ? withDefaults && synonym.key !== config.key && config.origin !== 'dynamic'
+      : withDefaults || synonym.origin !== 'default';
+    return isShown ? below(configRow(synonym, full), isInEffect ? '  from ' : OVERRIDDEN) : [];
+  });
+}
+
+function below(row: ConfigRow, label: string): ConfigRow {
+  return { ...row, key: label + row.key, isOverride: false };
+}
+
+/** The row of a config or a synonym that differs from an earlier response. */
+export function differenceRow(difference: ConfigDifference, full: boolean): ConfigRow {
+  const { kind, key, isSynonym, before, after, since } = difference;
+  const [oldValue, value] = differingTexts(difference, full);
+  // A synonym is identified by its source, so one that is gone still has one.
+  const shown = after ?? (isSynonym ? before : null);
+  const own =
+    shown === null ? { key: visibleText(key), value, source: '', change: '', isOverride: false } : { ...configRow(shown, full), value };
+  const row = isSynonym ? below(own, OVERRIDDEN) : own;
+  const oldSource = before === null || originText(before) === row.source ? '' : originText(before);
+  if (kind === 'change') {
+    const change = `(changed since #${since.number}${oldSource && row.source && `; was ${oldSource}`})`;
+    return { ...row, value: oldValue === value ? value : `${oldValue} → ${value}`, change };
   }
-  const oldSource = old.source === row.source || old.source === '' || row.source === '' ? '' : `; was ${old.source}`;
-  const value = old.value === row.value ? row.value : `${old.value} → ${row.value}`;
-  return { ...row, value, change: `(changed since #${since.number}${oldSource})` };
+  const old = [oldValue, oldSource].filter(Boolean).join(', ');
+  if (kind === 'other-server') return { ...row, change: `differs from #${since.number}, where ${since.server} said ${old}` };
+  return { ...row, change: `may be out of date: requested before the response of #${since.number}, which said ${old}` };
 }
 
-function originText(config: ShownConfig): string {
-  const origin = originOf(config);
+/** The old and the new value. Of long values, the part in which they differ. */
+function differingTexts({ before, after, isSynonym }: ConfigDifference, full: boolean): [old: string, now: string] {
+  const [one, other] = [before?.value ?? '', after?.value ?? ''];
+  if (full || one === other || one === '' || other === '' || Math.max(one.length, other.length) <= MAX_VALUE_CHARACTERS) {
+    const text = (config: ShownValue | null) => (config === null ? absentText(isSynonym) : valueText(config, full));
+    return [text(before), text(after)];
+  }
+  let [same, sameAtEnd] = [0, 0];
+  while (one[same] === other[same]) same++;
+  while (same + sameAtEnd < Math.min(one.length, other.length) && one.at(-1 - sameAtEnd) === other.at(-1 - sameAtEnd)) sameAtEnd++;
+  const start = Math.max(0, same - CONTEXT_CHARACTERS);
+  const excerpt = (value: string) => {
+    const end = Math.min(value.length - sameAtEnd + CONTEXT_CHARACTERS, start + MAX_VALUE_CHARACTERS);
+    return `${start > 0 ? '…' : ''}${visibleText(value.slice(start, end))}${end < value.length ? '…' : ''}`;
+  };
+  return [excerpt(one), `${excerpt(other)} ${lengthNote(other)}`];
+}
+
+export function absentText(isSynonym: boolean): string {
+  return isSynonym ? '(not set)' : '(not listed)';
+}
+
+export function originText(config: ShownValue): string {
+  const { origin, source } = config;
   if (origin === 'default' || origin === 'static') return origin;
-  return config.source === null ? '' : sourceText(config.source);
+  if (origin === 'broker-default') return BROKER_DEFAULT;
+  return source === null ? '' : sourceText(sourceNameOf(config));
 }
 
-/** A broker sends null in place of every sensitive value (`ConfigHelper.createBrokerConfigEntry`). */
-function valueText({ key, value, isSensitive }: ShownConfig, full: boolean): string {
-  if (value === null) return isSensitive ? '(sensitive)' : '(no value)';
-  if (!full && value.length > MAX_VALUE_CHARACTERS) {
-    return `${value.slice(0, MAX_VALUE_CHARACTERS)}… ${nonBreaking(`(${countText(value.length)} characters; --full shows all)`)}`;
-  }
-  // Without quotes, white space at either end could not be seen.
-  if (/^$|^\s|\s$/.test(value)) return quoteText(value);
+export function valueText({ key, value, isSensitive }: ShownValue, full: boolean): string {
+  if (value !== null && !full && value.length > MAX_VALUE_CHARACTERS)
+    return `${visibleText(value.slice(0, MAX_VALUE_CHARACTERS))}… ${lengthNote(value)}`;
   const meaning = meaningOf(key, value);
-  return meaning === '' ? value : `${value} (${meaning})`;
+  return describedValueText(value, isSensitive) + (meaning && ` (${meaning})`);
+}
+
+function lengthNote({ length }: string): string {
+  return nonBreaking(`(${countText(length)} characters; --full shows all)`);
 }

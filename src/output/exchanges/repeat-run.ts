@@ -13,6 +13,8 @@ const NAMED_CLIENTS = 3;
 
 /** A run of consecutive exchanges that repeat earlier ones. It is printed as one line. */
 export class RepeatRun {
+  /** The server, if it is the first time that it gives these responses. Else null. */
+  readonly newServer: string | null;
   readonly #view: View;
   readonly #first: number;
   /** The number of the exchange that the run's first exchange repeats. */
@@ -25,7 +27,8 @@ export class RepeatRun {
   #last = 0;
   #lastTime: string | null = null;
 
-  constructor(first: number, original: number, view: View) {
+  constructor(first: number, original: number, newServer: string | null, view: View) {
+    this.newServer = newServer;
     this.#first = first;
     this.#original = original;
     this.#view = view;
@@ -50,12 +53,10 @@ export class RepeatRun {
   lines(): string[] {
     const { theme, width } = this.#view;
     const isSingle = this.#count === 1;
-    const what = isSingle
-      ? `#${this.#first}  repeat of #${this.#original}`
-      : `#${this.#first} to #${this.#last}  ${many(this.#count, 'repeat')}`;
+    const numbers = isSingle ? `#${this.#first}` : `#${this.#first} to #${this.#last}`;
+    const time = this.#lastTime === null ? '' : ` ${isSingle ? 'at' : 'until'} ${this.#lastTime}`;
     const facts = [
-      `${what}${this.#lastTime === null ? '' : ` ${isSingle ? 'at' : 'until'} ${this.#lastTime}`}`,
-      isSingle ? 'same response' : 'same responses',
+      `${numbers}  ${this.#subject(time)}`,
       this.#errors > 0 && (isSingle ? 'an error' : `including ${many(this.#errors, 'error')}`),
       this.#slowestMillis >= SLOW_MILLIS && `${isSingle ? 'took' : 'slowest'} ${millisText(this.#slowestMillis)}`,
     ];
@@ -63,9 +64,17 @@ export class RepeatRun {
     const fits = (line: string) => columnsOf(line) <= (width ?? Number.POSITIVE_INFINITY);
     const line =
       this.#clientLists()
-        .map((clients) => `${text}; from ${clients}`)
+        .map((clients) => `${text}; ${this.newServer === null ? 'from' : 'asked by'} ${clients}`)
         .find(fits) ?? text;
     return textLines(line, this.#errors > 0 ? theme.code : theme.about, this.#view, 0, INDENT);
+  }
+
+  #subject(time: string): string {
+    const [server, original] = [this.newServer, `#${this.#original}`];
+    if (server === null)
+      return this.#count === 1 ? `repeat of ${original}${time}, same response` : `${many(this.#count, 'repeat')}${time}, same responses`;
+    if (this.#count === 1) return `another server, ${server}, gave the same response as in ${original}${time}`;
+    return `another server, ${server}, gave the same ${many(this.#count, 'response')}${time}`;
   }
 
   /** Alternative texts for the list of clients, longest first. */

@@ -1,6 +1,6 @@
 import { sha256 } from '../../base/platform/digest.ts';
 import { utf8Text } from '../../base/wire/text.ts';
-import { MAX_REPEAT_BYTES } from '../../limits.ts';
+import { hostOf } from '../../contract/address.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
@@ -8,115 +8,156 @@ import { firstError } from '../../protocol/decode/first-error.ts';
 import { resourceEntries } from '../../protocol/decode/resources.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { askedKeys, type ShownConfig, shownResources } from '../shown-configs.ts';
+import { askedKeys, isWhole, type ShownResource, shownResources } from '../shown-configs.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
+import type { ConfigDifference } from './differences.ts';
+import { type Description, KnownConfigs } from './known-configs.ts';
+import type { MemoryLimit } from './memory-limit.ts';
 
-/** Estimated memory of one entry, or of a config in both resource maps, not counting its strings. */
-const ENTRY_BYTES = 300;
 /** Read-only APIs, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
 const READ_ONLY_APIS = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
 
-/**
- * A config that differs from the same server's last response about the resource, or else from another server's. `before` or `after` is null
- * if that response didn't list the key.
- */
-export interface ConfigDifference {
-  readonly resource: string;
-  readonly key: string;
-  readonly before: ShownConfig | null;
-  readonly after: ShownConfig | null;
-  readonly since: ResponseRef;
+/** The last error that a client got for a resource. */
+export interface ResourceError {
+  readonly number: number;
+  readonly error: string;
+  readonly errorMessage: string | null;
 }
 
-interface ResponseRef {
-  readonly number: number;
-  readonly server: string;
+/** What a DescribeConfigs response says that earlier ones didn't. */
+export interface News {
+  readonly differences: readonly ConfigDifference[];
+  /** By the title of the resource: the errors that this client got last time, but not now. */
+  readonly endedErrors: ReadonlyMap<string, ResourceError>;
 }
+
+export const NO_NEWS: News = { differences: [], endedErrors: new Map() };
 
 /** How an exchange compares with earlier ones. `firstNumber` is the number of the first exchange that it resembles. */
-export type Comparison = { readonly differences: readonly ConfigDifference[] } & (
-  | { readonly kind: 'new' }
-  /** The same request and the same response as before. */
-  | { readonly kind: 'repeat'; readonly firstNumber: number; readonly hasError: boolean }
-  /** A request seen before. `differences` fully describes what is new in the response. */
-  | { readonly kind: 'changed' }
-  /** A request seen before, with a response that is new to this client, as when an error starts or stops. */
-  | { readonly kind: 'same-request'; readonly firstNumber: number }
-  /**
-   * An earlier response had the same long list of keys, as all topics of a cluster do. The config table shows what is specific to this one.
-   */
-  | { readonly kind: 'same-keys'; readonly firstNumber: number }
-);
+export type Comparison = News &
+  (
+    | { readonly kind: 'new' }
+    /** The same request and the same response as before. With `isNewServer`, only other servers had given that response. */
+    | { readonly kind: 'repeat'; readonly firstNumber: number; readonly hasError: boolean; readonly isNewServer: boolean }
+    /** A request seen before. The news and the errors fully describe what is new in the response. */
+    | { readonly kind: 'changed' }
+    /** A request seen before, with a response that is new to this client or this server. */
+    | { readonly kind: 'same-request'; readonly firstNumber: number }
+    /** An earlier response had the same long list of keys, as all topics of a cluster do. */
+    | { readonly kind: 'same-keys'; readonly firstNumber: number }
+  );
 
-interface KnownConfig {
-  readonly config: ShownConfig | null;
-  readonly seen: ResponseRef;
+interface LastResponse {
+  readonly digest: string;
+  readonly hasError: boolean;
 }
 
-interface KnownResource {
-  readonly configs: Map<string, KnownConfig>;
-  /** The last response to a request for all keys. */
-  allSeen: ResponseRef | null;
-}
-
-/**
- * Remembers the exchanges printed so far, so that a terminal shows only what is new. Once the memory limit is reached, further exchanges
- * count as new.
- */
+/** Remembers the exchanges printed so far, so that a terminal shows only what is new. What it can't remember counts as new. */
 export class Repeats {
   /** The number of the first exchange with each of these: a request; a request with its response; a key list; a disagreement of servers. */
   readonly #first = new Map<string, number>();
-  /** The digest of the last response, by client id, server and request. */
-  readonly #lastResponses = new Map<string, string>();
-  /** The last description of each resource: from any server, and from each server. */
-  readonly #latest = new Map<string, KnownResource>();
-  readonly #byServer = new Map<string, KnownResource>();
+  /** A server's last response to a request: to any client, and to each client. */
+  readonly #lastResponses = new Map<string, LastResponse>();
+  /** By server, client and resource. */
+  readonly #errors = new Map<string, ResourceError>();
+  readonly #configs: KnownConfigs;
+  readonly #limit: MemoryLimit;
   readonly #showSecrets: boolean;
-  #bytesLeft: number;
 
-  constructor(showSecrets: boolean, maxBytes = MAX_REPEAT_BYTES) {
+  constructor(showSecrets: boolean, limit: MemoryLimit) {
     this.#showSecrets = showSecrets;
-    this.#bytesLeft = maxBytes;
+    this.#limit = limit;
+    this.#configs = new KnownConfigs(limit);
+  }
+
+  /** Whether the exchange has a config that differs from earlier ones, a new error, or the end of one. It isn't remembered. */
+  hasNews(decoded: DecodedExchange): boolean {
+    const parties = partiesOf(decoded);
+    for (const description of this.#descriptions(decoded)) {
+      const { resource } = description;
+      if (!isSameError(this.#errors.get(`${parties} ${resource.title}`) ?? null, resource)) return true;
+      if (resource.error === null && this.#configs.compare(description).differences.length > 0) return true;
+    }
+    return false;
   }
 
   add(decoded: DecodedExchange): Comparison {
     const { exchange, request, response, number, status } = decoded;
-    const { apiKey, apiVersion, clientId, connection } = exchange;
-    const differences: ConfigDifference[] = [];
-    const requestKey = request && `${apiKey} ${apiVersion} ${bodyDigest(request)}`;
-    if (status !== 'complete' || requestKey === null || response === null) return { kind: 'new', differences };
+    const { apiKey, apiVersion, connection } = exchange;
+    const { hasUnknown, hasNewError, ...news } = this.#addResources(decoded);
+    if (status !== 'complete' || request === null || response === null) return { ...news, kind: 'new' };
 
-    const responseKey = bodyDigest(response);
+    const requestKey = `${apiKey} ${apiVersion} ${bodyDigest(request)}`;
+    const current = { digest: bodyDigest(response), hasError: firstError(response) !== NO_ENTRY };
     const sameRequest = this.#getOrRecordFirst(requestKey, number);
-    const sameAs = this.#getOrRecordFirst(requestKey + responseKey, number);
-    const lastResponse = this.#swapLastResponse(`${requestKey} ${connection.server} ${clientId && utf8Text(clientId)}`, responseKey);
-    const isAllCompared = apiKey === DESCRIBE_CONFIGS && this.#compare(decoded, differences);
-    const areDifferencesKnown = this.#areKnownDisagreements(differences, decoded);
-    if (sameAs !== null) {
-      const hasError = firstError(response) !== NO_ENTRY;
-      const isRepeat = lastResponse === null ? !hasError && differences.length === 0 : lastResponse === responseKey && areDifferencesKnown;
-      if (isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
-        return { kind: 'repeat', firstNumber: sameAs, hasError, differences };
-    }
-    if (sameRequest !== null && isAllCompared && differences.length > 0) return { kind: 'changed', differences };
+    const sameAs = this.#getOrRecordFirst(requestKey + current.digest, number);
+    const toAnyone = this.#swapLastResponse(`${requestKey} ${connection.server}`, current);
+    const toClient = this.#swapLastResponse(`${requestKey} ${partiesOf(decoded)}`, current);
+    const isNews = !this.#areKnownDisagreements(news.differences, decoded) || hasNewError || news.endedErrors.size > 0;
+    // A client's own errors always count, but a success needs no repeating for each client.
+    const isNewServer = toAnyone === null && !this.#limit.isReached;
+    const isSharedSuccess = !current.hasError && !toClient?.hasError && (isNewServer || toAnyone?.digest === current.digest);
+    const isRepeat = !isNews && !hasUnknown && (toClient?.digest === current.digest || isSharedSuccess);
+    if (sameAs !== null && isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
+      return { ...news, kind: 'repeat', firstNumber: sameAs, hasError: current.hasError, isNewServer };
+    if (sameRequest !== null && !hasUnknown && news.differences.length > 0) return { ...news, kind: 'changed' };
     // For DescribeConfigs the config table shows the new values. For other APIs only the tree does, so a new response needs its tree.
     if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameAs !== null))
-      return { kind: 'same-request', firstNumber: sameRequest, differences };
+      return { ...news, kind: 'same-request', firstNumber: sameRequest };
     const sameKeysAs = hasManyConfigs(response, decoded.leftOut?.response)
       ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number)
       : null;
-    return sameKeysAs === null ? { kind: 'new', differences } : { kind: 'same-keys', firstNumber: sameKeysAs, differences };
+    return sameKeysAs === null ? { ...news, kind: 'new' } : { ...news, kind: 'same-keys', firstNumber: sameKeysAs };
+  }
+
+  #addResources(decoded: DecodedExchange): News & { readonly hasUnknown: boolean; readonly hasNewError: boolean } {
+    const differences: ConfigDifference[] = [];
+    const endedErrors = new Map<string, ResourceError>();
+    const parties = partiesOf(decoded);
+    let [hasUnknown, hasNewError] = [false, false];
+    for (const description of this.#descriptions(decoded)) {
+      const { title, error } = description.resource;
+      const lastError = this.#swapError(`${parties} ${title}`, description.resource, decoded.number);
+      if (error !== null) {
+        hasNewError ||= !isSameError(lastError, description.resource);
+        continue;
+      }
+      if (lastError !== null) endedErrors.set(title, lastError);
+      const compared = this.#configs.compare(description);
+      hasUnknown ||= compared.hasUnknown;
+      for (const difference of compared.differences) differences.push(difference);
+      this.#configs.remember(description);
+    }
+    return { differences, endedErrors, hasUnknown, hasNewError };
+  }
+
+  *#descriptions(decoded: DecodedExchange): Generator<Description> {
+    const { apiKey, connection, request, response } = decoded.exchange;
+    if (apiKey !== DESCRIBE_CONFIGS || response === null) return;
+    const { server, stream } = connection;
+    const seen = { number: decoded.number, server, stream, askedAt: request.first, answeredAt: response.first };
+    const asked = askedKeys(decoded);
+    for (const resource of shownResources(decoded, this.#showSecrets))
+      yield { resource, seen, hasAllKeys: asked.get(resource.title) === null && isWhole(resource) };
   }
 
   #getOrRecordFirst(key: string, number: number): number | null {
     const first = this.#first.get(key) ?? null;
-    if (first === null && this.#reserve(key)) this.#first.set(key, number);
+    if (first === null && this.#limit.reserve(key)) this.#first.set(key, number);
     return first;
   }
 
-  #swapLastResponse(key: string, digest: string): string | null {
+  #swapLastResponse(key: string, response: LastResponse): LastResponse | null {
     const last = this.#lastResponses.get(key) ?? null;
-    if (last !== null || this.#reserve(key + digest)) this.#lastResponses.set(key, digest);
+    if (last !== null || this.#limit.reserve(key + response.digest)) this.#lastResponses.set(key, response);
+    return last;
+  }
+
+  #swapError(key: string, { error, errorMessage }: ShownResource, number: number): ResourceError | null {
+    const last = this.#errors.get(key) ?? null;
+    const isCounted = last !== null && last.errorMessage === errorMessage;
+    if (error !== null && (isCounted || this.#limit.reserve(key + errorMessage))) this.#errors.set(key, { number, error, errorMessage });
+    else this.#errors.delete(key);
     return last;
   }
 
@@ -126,71 +167,21 @@ export class Repeats {
    */
   #areKnownDisagreements(differences: readonly ConfigDifference[], { exchange, number }: DecodedExchange): boolean {
     const { server } = exchange.connection;
-    const isKnown = ({ resource, before, after, since }: ConfigDifference) =>
-      since.server !== server &&
-      this.#getOrRecordFirst([resource, since.server, before?.text, server, after?.text].join('\n'), number) !== null;
+    const isKnown = ({ kind, resource, before, after, since }: ConfigDifference) =>
+      kind === 'other-server' && this.#getOrRecordFirst(JSON.stringify([resource, since.server, before, server, after]), number) !== null;
     // Not `every`: isKnown must record all differences, including those after the first new one.
     return !differences.map(isKnown).includes(false);
   }
-
-  /** Adds to `differences`, and returns whether every config had an earlier response to be compared with. */
-  #compare(decoded: DecodedExchange, differences: ConfigDifference[]): boolean {
-    const seen = { number: decoded.number, server: decoded.exchange.connection.server };
-    const asked = askedKeys(decoded);
-    let isAllCompared = true;
-    for (const { name: resource, error, configs } of shownResources(decoded, this.#showSecrets)) {
-      if (error !== null) continue;
-      const ownKey = `${seen.server} ${resource}`;
-      const [own, latest] = [this.#byServer.get(ownKey), this.#latest.get(resource)];
-      const asksForAllKeys = asked.get(resource) === null;
-      const listed = new Map<string, ShownConfig | null>();
-      if (asksForAllKeys) for (const key of latest?.configs.keys() ?? []) listed.set(key, null);
-      for (const config of configs) listed.set(config.key, config);
-      let fits = own !== undefined || this.#reserve(ownKey);
-      for (const [key, after] of listed) {
-        const last = lastOf(latest, key);
-        const other = [lastOf(own, key), last].find((known) => known !== null && differ(known.config, after));
-        if (other) differences.push({ resource, key, before: other.config, after, since: other.seen });
-        if (last === null) isAllCompared = false;
-        if (after?.text !== own?.configs.get(key)?.config?.text) fits &&= this.#reserve(after?.text ?? key);
-      }
-      if (fits) {
-        this.#byServer.set(ownKey, updated(own, listed, seen, asksForAllKeys));
-        this.#latest.set(resource, updated(latest, listed, seen, asksForAllKeys));
-      } else {
-        this.#byServer.delete(ownKey);
-        this.#latest.delete(resource);
-      }
-    }
-    return isAllCompared;
-  }
-
-  #reserve(text: string): boolean {
-    this.#bytesLeft -= ENTRY_BYTES + 2 * text.length;
-    return this.#bytesLeft >= 0;
-  }
 }
 
-/** The key's state in the last response that listed it or that covered all keys. Null if there was no such response. */
-function lastOf(known: KnownResource | undefined, key: string): KnownConfig | null {
-  return known?.configs.get(key) ?? (known?.allSeen ? { config: null, seen: known.allSeen } : null);
+function isSameError(last: ResourceError | null, { error, errorMessage }: ShownResource): boolean {
+  return last === null ? error === null : last.error === error && last.errorMessage === errorMessage;
 }
 
-function updated(
-  known: KnownResource = { configs: new Map(), allSeen: null },
-  listed: ReadonlyMap<string, ShownConfig | null>,
-  seen: ResponseRef,
-  isWhole: boolean,
-): KnownResource {
-  for (const [key, config] of listed) known.configs.set(key, { config, seen });
-  if (isWhole) known.allSeen = seen;
-  return known;
-}
-
-/** Sources are compared only if both are known: DescribeConfigs v0 has none. */
-function differ(before: ShownConfig | null, after: ShownConfig | null): boolean {
-  if (before === null || after === null) return before !== after;
-  return before.value !== after.value || (before.source !== null && after.source !== null && before.source !== after.source);
+/** The server and the client of an exchange. Clients on different hosts, or with different logins, often have the same id. */
+function partiesOf({ exchange: { connection, clientId } }: DecodedExchange): string {
+  const { server, client, proxiedFor = client, principal } = connection;
+  return JSON.stringify([server, hostOf(proxiedFor), clientId && utf8Text(clientId), principal]);
 }
 
 function bodyDigest(decoded: Decoded): string {

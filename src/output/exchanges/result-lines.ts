@@ -1,18 +1,25 @@
-import { indexed } from '../../base/collections.ts';
+import { indexed, type NonEmpty } from '../../base/collections.ts';
+import { visibleText } from '../../base/text/config-values.ts';
 import { countText, many, plural } from '../../base/text/quantities.ts';
+import { absenceText } from '../../contract/reasons.ts';
 import { Describer } from '../../phrases/describer.ts';
 import { phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { askedKeys, type ShownConfig, type ShownResource, shownResources } from '../shown-configs.ts';
-import { configRow, differenceRow, originOf } from './config-rows.ts';
+import { type ConfigOrigin, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
+import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { askedKeys, isWhole, resourcesWithoutResult, type ShownConfig, type ShownResource, shownResources } from '../shown-configs.ts';
+import { configRow, differenceRow, isOverride, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
-import type { ConfigDifference } from './repeats.ts';
+import type { ConfigDifference } from './differences.ts';
+import type { News, ResourceError } from './repeats.ts';
 import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
 
 /** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
 const FEW_CONFIGS = 10;
+const BROKER_DEFAULT_NOTE = "The broker's default is not Kafka's own. It may be set in server.properties.";
+const VERSION_0_NOTE = 'DescribeConfigs v0 does not say where a value was set.';
 const NO_SCHEMA = 'not decoded: no schema for this version';
 
 /**
@@ -24,15 +31,27 @@ const NO_SCHEMA = 'not decoded: no schema for this version';
 export type Listing = 'overrides' | 'all' | 'differences';
 
 /** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */
-export function resultLines(decoded: DecodedExchange, listing: Listing, differences: readonly ConfigDifference[], view: View): string[] {
-  const resources = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? [...shownResources(decoded, view.showSecrets)] : [];
+export function resultLines(decoded: DecodedExchange, listing: Listing, { differences, endedErrors }: News, view: View): string[] {
+  const { exchange, response, otherResources } = decoded;
+  if (exchange.apiKey !== DESCRIBE_CONFIGS || exchange.response === null || response === null) return descriptionLines(decoded, view);
   const asked = askedKeys(decoded);
   const differencesOf = indexed(differences, ({ resource }) => resource);
-  const lines = resources.flatMap((resource) => {
-    if (resource.error !== null) return errorLines(resource, view);
-    const facts = { resource, keys: asked.get(resource.name) ?? null, differences: differencesOf.get(resource.name) ?? [] };
-    return resourceLines(facts, decoded, listing, view);
-  });
+  const absence = response.error === null ? 'not in the response' : absenceText(exchange.response);
+  const lines: string[] = [];
+  for (const resource of shownResources(decoded, view.showSecrets)) {
+    const { title } = resource;
+    const endedError = endedErrors.get(title) ?? null;
+    const facts = { resource, keys: asked.get(title) ?? null, differences: differencesOf.get(title) ?? [], endedError, absence };
+    const own =
+      resource.error !== null
+        ? errorLines(resource, view)
+        : resourceLines(facts, endedError && listing === 'differences' ? 'overrides' : listing, view);
+    for (const line of own) lines.push(line);
+  }
+  for (const title of resourcesWithoutResult(decoded)) lines.push(...textLines(`${title}: ${absence}`, view.theme.bad, view, INDENT));
+  const others = otherResources?.response?.size ?? 0;
+  if (others > 0 && listing !== 'differences')
+    lines.push(...textLines(`The filter leaves out ${many(others, 'other resource')}.`, view.theme.about, view, INDENT));
   return lines.length > 0 ? lines : descriptionLines(decoded, view);
 }
 
@@ -48,9 +67,9 @@ function descriptionLines(decoded: DecodedExchange, view: View): string[] {
   ];
 }
 
-function errorLines({ name, error, errorMessage }: ShownResource, view: View): string[] {
+function errorLines({ title, error, errorMessage }: ShownResource, view: View): string[] {
   return [
-    ...textLines(`${name}: ${error}`, view.theme.bad, view, INDENT),
+    ...textLines(`${title}: ${error}`, view.theme.bad, view, INDENT),
     ...(errorMessage ? textLines(errorMessage, view.theme.name, view, INDENT + STEP, INDENT + STEP) : []),
   ];
 }
@@ -60,74 +79,110 @@ interface ResourceFacts {
   /** The config keys that the request names; null if it asks for all. */
   readonly keys: readonly string[] | null;
   readonly differences: readonly ConfigDifference[];
+  readonly endedError: ResourceError | null;
+  /** What to say of configs that decoding didn't reach. */
+  readonly absence: string;
 }
 
-function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: DecodedExchange, listing: Listing, view: View): string[] {
+function resourceLines(facts: ResourceFacts, listing: Listing, view: View): string[] {
+  const { resource, keys, differences, endedError, absence } = facts;
   const { theme, full } = view;
-  const configs = [...resource.configs];
-  const isFiltered = decoded.leftOut !== null;
-  if (listing === 'differences' ? differences.length === 0 : isFiltered && configs.length === 0 && resource.configCount > 0) return [];
+  const differing = indexed(differences, ({ key }) => key);
+  const configs = resource.configs.filter(({ key, isChosen }) => isChosen || differing.has(key));
+  const isFiltered = configs.length < resource.configs.length;
+  const hasNews = differences.length > 0 || endedError !== null;
+  if (!hasNews && (listing === 'differences' || (isFiltered && configs.length === 0 && isWhole(resource)))) return [];
 
-  const differing = new Set(differences.map(({ key }) => key));
   const others = configs.filter(({ key }) => !differing.has(key));
-  const isListed = listingPredicate(others, listing, keys !== null || isFiltered);
+  const isListed = listingPredicate(others, resource, listing, keys !== null || isFiltered);
   const rows = [
-    ...sorted(differences.map((difference) => differenceRow(difference, decoded.exchange.connection.server, full))),
-    ...sorted(others.filter(isListed).map((config) => configRow(config, full))),
+    ...sorted([...differing.values()], ([{ key }]) => key).flatMap((ofKey) => differenceRows(ofKey, resource, full)),
+    ...sorted(others.filter(isListed), ({ key }) => key).flatMap((config) => [
+      configRow(config, full),
+      ...synonymRows(config, listing === 'all', full),
+    ]),
   ];
   const unlisted = others.filter((config) => !isListed(config));
-  const isWhole = decoded.reason === null && configs.length === resource.configCount;
-  const absent = isWhole && listing !== 'differences' ? absentText(keys ?? [], configs) : '';
+  const note = (text: string | false | null, style = theme.about) => (text ? textLines(text, style, view, INDENT + STEP) : []);
   const notes = [
-    unlisted.length > 0 &&
-      (listing === 'differences' ? `${many(unlisted.length, 'other config')} unchanged` : unlistedText(unlisted, rows)),
-    configs.some(({ source, isDefault }) => source === null && !isDefault) && 'DescribeConfigs v0 does not say where a value was set.',
+    note(unlisted.length > 0 && listing === 'differences' && `${many(unlisted.length, 'other config')} unchanged`),
+    note(unlisted.length > 0 && listing !== 'differences' && unlistedText(unlisted, rows, isWhole(resource))),
+    note(!isWhole(resource) && missingText(resource, absence), theme.bad),
+    note(isWhole(resource) && listing !== 'differences' && absentKeysText(keys ?? [], resource.configs), theme.code),
+    note(endedError && `no longer ${endedError.error}, which this client got in #${endedError.number}`, theme.code),
+    note(configs.some(({ source, origin }) => source === null && origin === 'unknown') && VERSION_0_NOTE),
+    note(listing !== 'differences' && configs.some(({ origin }) => origin === 'broker-default') && BROKER_DEFAULT_NOTE),
   ];
   const count = countSuffix(resource, configs, keys === null) + (listing === 'all' ? legendSuffix(configs) : '');
   return [
-    ...textLines(resource.name + count, theme.type, view, INDENT),
+    ...textLines(resource.title + count, theme.type, view, INDENT),
     ...configTableLines(rows, INDENT + STEP, listing === 'all', view),
-    ...(absent === '' ? [] : textLines(absent, theme.code, view, INDENT + STEP)),
-    ...notes.flatMap((note) => (note ? textLines(note, theme.about, view, INDENT + STEP) : [])),
+    ...notes.flat(),
   ];
 }
 
-/** Static configs are listed only if there are few: a broker has dozens, which would bury the dynamic ones. A topic inherits only a few. */
-function listingPredicate(configs: readonly ShownConfig[], listing: Listing, areChosen: boolean): (config: ShownConfig) => boolean {
-  if (listing === 'differences') return () => false;
-  if (listing === 'all' || areChosen || configs.length <= FEW_CONFIGS) return () => true;
-  const listsStatic = configs.filter((config) => originOf(config) === 'static').length <= FEW_CONFIGS;
-  return (config) => (originOf(config) === 'static' ? listsStatic : originOf(config) !== 'default');
+/** The rows of one key. If only its synonyms differ, they follow its unchanged value. */
+function differenceRows(ofKey: NonEmpty<ConfigDifference>, { configs }: ShownResource, full: boolean): ConfigRow[] {
+  const [{ key, isSynonym }] = ofKey;
+  const unchanged = isSynonym ? configs.filter((config) => config.key === key) : [];
+  return [...unchanged.map((config) => configRow(config, full)), ...ofKey.map((difference) => differenceRow(difference, full))];
 }
 
-function sorted(rows: ConfigRow[]): ConfigRow[] {
-  return rows.sort((one, other) => Number(one.key > other.key) - Number(one.key < other.key));
+/** Static configs are listed only if there are few: a broker has dozens, which would bury the dynamic ones. A topic inherits only a few. */
+function listingPredicate(
+  configs: readonly ShownConfig[],
+  resource: ShownResource,
+  listing: Listing,
+  areChosen: boolean,
+): (config: ShownConfig) => boolean {
+  if (listing === 'differences') return () => false;
+  if (listing === 'all' || areChosen || configs.length <= FEW_CONFIGS) return () => true;
+  if (resource.type === BROKER_LOGGER) {
+    const levels = new Map(resource.configs.map(({ key, value }) => [key, value]));
+    return ({ key, value }) => levels.get(parentLoggers(key).find((parent) => levels.has(parent)) ?? '') !== value;
+  }
+  const listsStatic = configs.filter(({ origin }) => origin === 'static').length <= FEW_CONFIGS;
+  return ({ origin }) => (origin === 'static' ? listsStatic : origin !== 'default');
+}
+
+function sorted<Item>(items: Item[], keyOf: (item: Item) => string): Item[] {
+  return items.sort((one, other) => Number(keyOf(one) > keyOf(other)) - Number(keyOf(one) < keyOf(other)));
 }
 
 /** What follows a resource's name: `: 36 configs`. Nothing where the table has exactly the keys that were asked for. */
 function countSuffix({ configCount }: ShownResource, configs: readonly ShownConfig[], asksForAll: boolean): string {
-  if (!asksForAll && configs.length === configCount && configCount > 0) return '';
+  if (configCount === null || (!asksForAll && configs.length === configCount && configCount > 0)) return '';
   return `: ${configs.length < configCount ? `${countText(configs.length)} of ` : ''}${many(configCount, 'config')}`;
 }
 
 /** `; * marks 11 dynamic and 32 static overrides` */
 function legendSuffix(configs: readonly ShownConfig[]): string {
-  const overrides = configs.map(originOf).filter((origin) => origin === 'dynamic' || origin === 'static');
+  // A broker's own default comes from its properties file.
+  const overrides = configs.filter(isOverride).map(({ origin }) => (origin === 'dynamic' ? origin : 'static'));
   const counts = [...indexed(overrides.sort(), (origin) => origin)].map(([origin, { length }]) => `${countText(length)} ${origin}`);
   return overrides.length === 0 ? '' : `; ${OVERRIDE_MARK} marks ${counts.join(' and ')} ${plural(overrides.length, 'override')}`;
 }
 
-function unlistedText(unlisted: readonly ShownConfig[], listed: readonly ConfigRow[]): string {
-  const statics = unlisted.filter((config) => originOf(config) === 'static').length;
-  const defaults = unlisted.length - statics;
-  const counts = [statics > 0 && many(statics, 'static broker config'), defaults > 0 && many(defaults, 'default')];
-  const lead = listed.length > 0 ? 'and ' : statics === 0 ? 'no overrides, ' : '';
+function unlistedText(unlisted: readonly ShownConfig[], listed: readonly ConfigRow[], isWhole: boolean): string {
+  const count = (origin: ConfigOrigin) => unlisted.filter((config) => config.origin === origin).length;
+  const [statics, loggers, defaults] = [count('static'), count('logger'), count('default')];
+  const counts = [
+    statics > 0 && many(statics, 'static broker config'),
+    loggers > 0 && `${many(loggers, 'logger')} at the level of ${loggers === 1 ? 'its' : 'their'} parent`,
+    defaults > 0 && many(defaults, 'default'),
+  ];
+  const lead = listed.length > 0 ? 'and ' : isWhole && defaults === unlisted.length ? 'no overrides, ' : '';
   return `${lead}${counts.filter(Boolean).join(', ')}; -f configs lists them`;
 }
 
+function missingText({ configs, configCount }: ShownResource, absence: string): string {
+  const missing = configCount === null ? 'its configs' : many(configCount - configs.length, configs.length > 0 ? 'more config' : 'config');
+  return `${missing} ${absence}`;
+}
+
 /** A broker ignores a key that it doesn't know, without an error (`ConfigHelper.createResponseConfig`). */
-function absentText(keys: readonly string[], configs: readonly ShownConfig[]): string {
+function absentKeysText(keys: readonly string[], configs: readonly ShownConfig[]): string {
   const present = new Set(configs.map(({ key }) => key));
   const absent = keys.filter((key) => !present.has(key));
-  return absent.length === 0 ? '' : `asked for, but not in the response: ${absent.join(', ')}`;
+  return absent.length === 0 ? '' : `asked for, but not in the response: ${absent.map(visibleText).join(', ')}`;
 }

@@ -1,7 +1,9 @@
+import { unique } from '../../base/collections.ts';
+import { visibleText } from '../../base/text/config-values.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
-import type { ConfigDifference } from './repeats.ts';
+import type { News } from './repeats.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
 // A change of a broker default affects every topic, so a client that polls topics one by one sees it once per topic. This file detects such
@@ -16,14 +18,13 @@ export interface Change {
   readonly signature: string;
 }
 
-/** Null if the exchange has no change, or more than that to show: an error, several resources, or a difference from another server. */
-export function changeOf({ number, exchange, response }: DecodedExchange, differences: readonly ConfigDifference[]): Change | null {
-  const { server } = exchange.connection;
+/** Null if the exchange has no change, or more than that to show: an error or its end, several resources, or another difference. */
+export function changeOf({ number, response }: DecodedExchange, { differences, endedErrors }: News): Change | null {
   const resource = differences[0]?.resource;
-  if (resource === undefined || response === null || firstError(response) !== NO_ENTRY) return null;
-  if (differences.some((each) => each.resource !== resource || each.since.server !== server)) return null;
+  if (resource === undefined || response === null || firstError(response) !== NO_ENTRY || endedErrors.size > 0) return null;
+  if (differences.some((each) => each.resource !== resource || each.kind !== 'change')) return null;
   const signature = JSON.stringify(differences.map(({ before, after }) => [before, after]));
-  return { number, resource, keys: differences.map(({ key }) => key), signature };
+  return { number, resource, keys: unique(differences, ({ key }) => visibleText(key)), signature };
 }
 
 /** `#170  topic clicks: max.message.bytes changed as in #169` */

@@ -1,55 +1,82 @@
+import { MAX_REPEAT_BYTES } from '../../limits.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
 import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
 import { headingLines } from './heading.ts';
+import { MemoryLimit } from './memory-limit.ts';
 import { Paragraphs } from './paragraphs.ts';
 import { RepeatRun } from './repeat-run.ts';
 import { type Comparison, Repeats } from './repeats.ts';
 import { resultLines } from './result-lines.ts';
 import { type Change, changeOf, sameChangeLines } from './same-change.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { SeenChanges } from './seen-changes.ts';
+import { INDENT, textLines } from './view.ts';
 
 const FOLDED_CONFIGS_NOTE = 'Each config is one line of the tree below; -f tree shows all its fields.';
 const READER_NOTE = 'This request only read the new value. To see who set it, use timeline.';
 const LIVE_REPEATS_NOTE = 'Further repeats are counted until something changes.';
+const LIMIT_NOTE =
+  'The memory limit for comparing responses is reached. From here on, some changes may not be marked; timeline finds them.';
+const INCOMPLETE_NOTE = 'A memory limit was reached, so there may be more changes than are marked.';
+
+export interface TerminalOptions extends TreeOptions {
+  /** The first repeat of a run is printed at once, since the run may not end for hours. */
+  readonly isLive: boolean;
+  /** `-f configs`: all configs with their synonyms, and no trees. */
+  readonly listsAll: boolean;
+}
 
 /**
- * The default output on a terminal: for each exchange a heading, its result, and the trees of its request and response. Trees are omitted
- * if they would add little, and a run of repeats is one line. With `hex`, every exchange is printed in full.
+ * The output on a terminal: for each exchange a heading, its result, and the trees of its request and response. Trees are omitted if they
+ * would add little, and a run of repeats is one line. The changes are listed again at the end. With `hex`, every exchange is printed in full.
  */
 export class TerminalPrinter {
   readonly #paragraphs: Paragraphs;
-  readonly #view: View;
-  readonly #isLive: boolean;
-  readonly #repeats: Repeats | null;
+  readonly #view: TerminalOptions;
+  readonly #limit = new MemoryLimit(MAX_REPEAT_BYTES);
+  readonly #repeats: Repeats;
+  readonly #changes = new SeenChanges(this.#limit);
   /** Field descriptions are printed only in the first trees of each API version. */
   readonly #trees: { readonly first: TreePrinter; readonly later: TreePrinter };
   readonly #describedApis = new Set<string>();
   #hasNotedFolding = false;
+  #hasNotedLimit = false;
   #run: RepeatRun | null = null;
   /** The change in the last exchange that was printed with a heading. */
   #lastChange: Change | null = null;
 
-  /** With `isLive`, the first repeat of a run is printed at once, since the run may not end for hours. */
-  constructor(out: ByteBuffer, options: TreeOptions, isLive: boolean) {
+  constructor(out: ByteBuffer, options: TerminalOptions) {
     const treeOptions = { ...options, foldsConfigs: !options.hex, truncatesAbout: false };
     this.#paragraphs = new Paragraphs(out);
     this.#view = options;
-    this.#isLive = isLive;
-    this.#repeats = options.hex ? null : new Repeats(options.showSecrets);
+    this.#repeats = new Repeats(options.showSecrets, this.#limit);
     this.#trees = { first: new TreePrinter(out, treeOptions), later: new TreePrinter(out, { ...treeOptions, about: false }) };
   }
 
+  /** Whether printing the exchange would show a changed config, a new error or the end of one. */
+  hasNews(decoded: DecodedExchange): boolean {
+    return this.#repeats.hasNews(decoded);
+  }
+
   print(decoded: DecodedExchange): void {
-    const comparison: Comparison = this.#repeats?.add(decoded) ?? { kind: 'new', differences: [] };
+    const comparison = this.#repeats.add(decoded);
+    this.#changes.add(comparison.differences, decoded.number);
+    this.#print(decoded, this.#view.hex ? { ...comparison, kind: 'new' } : comparison);
+    if (!this.#limit.isReached || this.#hasNotedLimit) return;
+    this.#hasNotedLimit = true;
+    this.#endRun();
+    this.#paragraphs.add(textLines(LIMIT_NOTE, this.#view.theme.code, this.#view, 0, 0));
+  }
+
+  #print(decoded: DecodedExchange, comparison: Comparison): void {
     if (comparison.kind === 'repeat') {
-      this.#addRepeat(decoded, comparison.firstNumber, comparison.hasError);
+      this.#addRepeat(decoded, comparison);
       return;
     }
     const followsRun = this.#run !== null;
     this.#endRun();
-    const change = comparison.kind === 'changed' ? changeOf(decoded, comparison.differences) : null;
+    const change = comparison.kind === 'changed' ? changeOf(decoded, comparison) : null;
     if (change !== null && change.signature === this.#lastChange?.signature) {
       if (followsRun) this.#paragraphs.begin();
       this.#paragraphs.extend(sameChangeLines(change, this.#lastChange, this.#view));
@@ -62,34 +89,41 @@ export class TerminalPrinter {
   /** To be called after the last exchange. */
   finish(): void {
     this.#endRun();
+    this.#paragraphs.add(this.#changes.lines(this.#view));
+    if (this.#limit.isReached) this.#paragraphs.add(textLines(INCOMPLETE_NOTE, this.#view.theme.code, this.#view, 0, 0));
   }
 
   #endRun(): void {
     const run = this.#run;
     this.#run = null;
-    if (run !== null && !(this.#isLive && run.count === 1)) this.#paragraphs.add(run.lines());
+    if (run !== null && !(this.#view.isLive && run.count === 1)) this.#paragraphs.add(run.lines());
   }
 
-  #addRepeat(decoded: DecodedExchange, original: number, hasError: boolean): void {
-    this.#run ??= new RepeatRun(decoded.number, original, this.#view);
+  #addRepeat(decoded: DecodedExchange, { firstNumber, hasError, isNewServer }: Extract<Comparison, { kind: 'repeat' }>): void {
+    const newServer = isNewServer ? decoded.exchange.connection.server : null;
+    if (this.#run?.newServer !== newServer) this.#endRun();
+    this.#run ??= new RepeatRun(decoded.number, firstNumber, newServer, this.#view);
     this.#run.add(decoded, hasError);
-    if (this.#isLive && this.#run.count === 1) this.#paragraphs.add([...this.#run.lines(), ...this.#note(LIVE_REPEATS_NOTE)]);
+    if (this.#view.isLive && this.#run.count === 1) this.#paragraphs.add([...this.#run.lines(), ...this.#note(LIVE_REPEATS_NOTE)]);
   }
 
   #printExchange(decoded: DecodedExchange, comparison: Comparison): void {
     const { kind, differences } = comparison;
+    const { listsAll } = this.#view;
     const heading = headingLines(decoded, this.#view);
-    const answer = resultLines(decoded, kind === 'changed' ? 'differences' : 'overrides', differences, this.#view);
-    if (kind === 'same-request') answer.push(...this.#note(`Tree omitted: the same request as #${comparison.firstNumber}.`));
-    if (kind === 'same-keys') answer.push(...this.#note(`Tree omitted: the same config keys as #${comparison.firstNumber}.`));
-    if (differences.some(({ since }) => since.server === decoded.exchange.connection.server)) answer.push(...this.#note(READER_NOTE));
-    this.#paragraphs.add([...heading, ...answer]);
-    if (kind === 'new') this.#printTrees(decoded);
+    const answer = resultLines(decoded, kind === 'changed' ? 'differences' : listsAll ? 'all' : 'overrides', comparison, this.#view);
+    const notes = [
+      kind === 'same-request' && !listsAll && `Tree omitted: the same request as #${comparison.firstNumber}.`,
+      kind === 'same-keys' && !listsAll && `Tree omitted: the same config keys as #${comparison.firstNumber}.`,
+      differences.some((difference) => difference.kind === 'change') && READER_NOTE,
+    ];
+    this.#paragraphs.add([...heading, ...answer, ...notes.flatMap((note) => (note ? this.#note(note) : []))]);
+    if (kind === 'new' && !listsAll) this.#printTrees(decoded);
   }
 
   #printTrees(decoded: DecodedExchange): void {
     const { exchange, response, leftOut } = decoded;
-    if (!this.#hasNotedFolding && this.#repeats !== null && response !== null && hasManyConfigs(response, leftOut?.response)) {
+    if (!this.#hasNotedFolding && !this.#view.hex && response !== null && hasManyConfigs(response, leftOut?.response)) {
       this.#hasNotedFolding = true;
       this.#paragraphs.add(this.#note(FOLDED_CONFIGS_NOTE));
     }

@@ -1,3 +1,4 @@
+import { unwrapped } from '../../base/text/no-break.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { configRow } from '../exchanges/config-rows.ts';
 import type { ConfigRow } from '../exchanges/config-table.ts';
@@ -15,15 +16,18 @@ export interface ConfigTable {
 }
 
 /** The configs of a DescribeConfigs response as far as it was decoded, worded as in the terminal's table. */
-export function configTables(response: Decoded): ConfigTable[] {
-  return Array.from(shownResources({ response, leftOut: null }, false), ({ name, error, errorMessage, configs }) => ({
-    resource: safeText(name),
-    error: error && safeText(errorMessage ? `${error}: ${errorMessage}` : error),
-    rows: Array.from(configs, rowOf).sort((one, other) => (one.key < other.key ? -1 : 1)),
-  }));
+export function configTables(response: Decoded, brokerDefaults: readonly number[] = []): ConfigTable[] {
+  return Array.from(
+    shownResources({ response, leftOut: null, brokerDefaults: new Set(brokerDefaults) }, false),
+    ({ title, error, errorMessage, configs }) => ({
+      resource: safeText(title),
+      error: error && safeText(errorMessage ? `${error}: ${errorMessage}` : error),
+      rows: Array.from(configs, rowOf).sort((one, other) => (one.key < other.key ? -1 : 1)),
+    }),
+  );
 }
 
 function rowOf(config: ShownConfig): ConfigTable['rows'][number] {
   const { key, value, source, isOverride } = configRow(config, true);
-  return { key: safeText(key), value: safeText(value), source, isOverride };
+  return { key: safeText(key), value: unwrapped(safeText(value)), source, isOverride };
 }

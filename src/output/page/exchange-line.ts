@@ -5,6 +5,7 @@ import { isoTime } from '../../contract/time.ts';
 import { type Description, phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { principalOf } from '../../pipeline/kafka/exchange.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { ExchangeLine } from './report.ts';
@@ -15,6 +16,7 @@ const LONGEST_TEXT = 300;
 export function exchangeLine(decoded: DecodedExchange, description: Description): ExchangeLine {
   const { exchange } = decoded;
   const { connection, clientId, request, response } = exchange;
+  const principal = principalOf(connection, exchange.apiKey);
   const api = codeName(apiNames, exchange.apiKey);
   const forwarded = decoded.forwarded && codeName(apiNames, decoded.forwarded.apiKey);
   return {
@@ -25,6 +27,7 @@ export function exchangeLine(decoded: DecodedExchange, description: Description)
     latencyMs: latencyMillis(exchange),
     client: connection.client,
     clientId: clientId && shortened(utf8Text(clientId)),
+    principal: principal && shortened(principal),
     server: connection.server,
     correlationId: exchange.correlationId,
     subject: shortened(joined(' ', forwarded, phraseText(description.request))),

@@ -1,21 +1,20 @@
 import { counted } from '../../base/text/quantities.ts';
 import { uuidAt } from '../../protocol/decode/content.ts';
-import { decodeFrame } from '../../protocol/decode/decode-frame.ts';
 import { type Decoded, ENTRY_WORDS } from '../../protocol/decode/decoded.ts';
 import { ForwardedDecoder } from '../../protocol/decode/forwarded.ts';
 import { MessageContext } from '../../protocol/decode/message-context.ts';
 import { auxAt, nodeAt } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, ENVELOPE } from '../../protocol/schema/api-keys.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
-import type { MessageSide, Schemas } from '../../protocol/schema/schemas.ts';
+import type { Schemas } from '../../protocol/schema/schemas.ts';
 import { schemaJson } from '../explain/schema-json.ts';
 import { quoteUtf8Within } from '../text.ts';
 import { messageRows } from '../tree/message-rows.ts';
 import { decodedRegions, type RegionRun, undecodedRegions } from '../tree/regions.ts';
 import type { TreeRow } from '../tree/tree-row.ts';
 import { type ConfigTable, configTables } from './config-tables.ts';
-import type { ByteRange, FrameFacts, Report } from './report.ts';
-import { restoredBytes, type VisibleFrame } from './visible-frame.ts';
+import type { ByteRange, Report } from './report.ts';
+import { decodeRestored, restoredBytes, type VisibleFrame } from './visible-frame.ts';
 
 /** Selects the request or the response of an exchange in a report. */
 export interface MessageChoice extends Pick<Report, 'topicNames' | 'isRedacted'> {
@@ -50,7 +49,7 @@ export function messageView(schemas: Schemas, { request, response, correlationId
   const bytes = restoredBytes(response ?? request, side, correlationId);
   const definition = schemas.definition(apiKey, side);
   const schema = definition && schemaJson(definition, version).join('\n');
-  const decoded = decode(schemas, facts, side, bytes);
+  const decoded = decodeRestored(schemas, facts, side, bytes);
   if (decoded === null) return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], configs: null, schema };
 
   const rows: FieldRow[] = [];
@@ -65,20 +64,14 @@ export function messageView(schemas: Schemas, { request, response, correlationId
     );
   addRows(decoded, facts.size + SIZE_BYTES);
   if (apiKey === ENVELOPE && hiddenEntries(decoded, hidden).size === 0) {
-    const envelope = decode(schemas, request.facts, 'request', restoredBytes(request, 'request', correlationId));
+    const envelope = decodeRestored(schemas, request.facts, 'request', restoredBytes(request, 'request', correlationId));
     const isOpen = envelope !== null && hiddenEntries(envelope, request.facts.hidden).size === 0;
     const forwarded = isOpen && new ForwardedDecoder(schemas).decode(envelope, response && decoded)?.[side];
     if (forwarded) addRows(forwarded, forwarded.length);
   }
-  const tables = apiKey === DESCRIBE_CONFIGS && side === 'response' ? configTables(decoded) : [];
+  const tables = apiKey === DESCRIBE_CONFIGS && side === 'response' ? configTables(decoded, facts.brokerDefaults) : [];
   const configs = tables.length === 0 ? null : { tables, missing: missing ?? decoded.error?.message ?? null };
   return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, configs, schema };
-}
-
-function decode(schemas: Schemas, { apiKey, version, error, length }: FrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {
-  const plan = schemas.plan(apiKey, version, side);
-  const decoded = plan && decodeFrame(plan, bytes, 0, error?.offset ?? length);
-  return decoded && error ? { ...decoded, error, length } : decoded;
 }
 
 /** The tape entries of the string and byte fields whose contents are hidden. */

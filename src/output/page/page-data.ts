@@ -1,8 +1,10 @@
 import type { Overview } from '../../contract/overview.ts';
 import type { PageSteps } from '../../contract/step-row.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { safeText } from '../safe-text.ts';
 import type { ExchangeSample } from './exchange-sample.ts';
 import { type PooledFrame, unpooled } from './frame-pool.ts';
+import { KeyLists } from './key-lists.ts';
 import type { ExchangeLine, PageData, Report, StoredFrame } from './report.ts';
 
 export interface RunFacts extends Pick<Report, 'record' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'> {
@@ -20,11 +22,13 @@ export function pageData(
   const frames: StoredFrame[] = [];
   const parts: Uint8Array[] = [];
   const indexes = new Map<PooledFrame, number>();
-  const indexOf = (frame: PooledFrame) => {
+  const keyLists = new KeyLists();
+  const indexOf = (frame: PooledFrame, side: MessageSide) => {
     if (!indexes.has(frame)) {
       const { facts, bytes } = unpooled(frame);
       const start = frames.at(-1)?.stored[1] ?? 0;
-      indexes.set(frame, frames.push({ ...facts, stored: [start, start + bytes.length] }) - 1);
+      const keys = keyLists.indexOf({ facts, bytes }, side);
+      indexes.set(frame, frames.push({ ...facts, stored: [start, start + bytes.length], ...(keys !== null && { keys }) }) - 1);
       parts.push(bytes);
     }
     return indexes.get(frame) as number;
@@ -34,10 +38,11 @@ export function pageData(
   const exchanges = sample.all().map(({ line, frames: [request, response] }) => ({
     ...line,
     clientId: line.clientId && safeText(line.clientId),
+    principal: line.principal && safeText(line.principal),
     subject: named(line.subject),
     result: named(line.result),
-    request: indexOf(request),
-    response: response === undefined ? null : indexOf(response),
+    request: indexOf(request, 'request'),
+    response: response === undefined ? null : indexOf(response, 'response'),
   }));
   const report = {
     ...withSafeStrings({ ...run, ...(run.isRedacted ? withoutOriginals(overview) : overview), files: fileNames(captures) }),
@@ -47,6 +52,7 @@ export function pageData(
     exchangeCount: sample.seen,
     proofs: Object.fromEntries([...sample.proofs].flatMap(([packet, proof]) => (proof === null ? [] : [[packet, proof.line.id]]))),
     frames,
+    keyLists: keyLists.all,
   };
   return { report, bytes: Buffer.concat(parts) };
 }

@@ -25,6 +25,8 @@ export interface Report extends Overview, PageSteps {
   /** The ids of the exchanges that findings and changes cite as evidence, by {@link packetKey}. */
   readonly proofs: Readonly<Record<string, string>>;
   readonly frames: readonly StoredFrame[];
+  /** For the search: each distinct list of the config keys in a frame, joined by spaces. */
+  readonly keyLists: readonly string[];
 }
 
 /** A report, and the concatenated bytes of its frames. */
@@ -41,6 +43,7 @@ export interface ExchangeLine {
   readonly latencyMs: number | null;
   readonly client: string;
   readonly clientId: string | null;
+  readonly principal: string | null;
   readonly server: string;
   readonly correlationId: number;
   /** The request and its result, in a few words. */
@@ -74,6 +77,8 @@ export interface FrameFacts {
   readonly error: DecodeError | null;
   /** Why the frame is shorter than its size. */
   readonly missing: string | null;
+  /** As in a `DecodedExchange`. */
+  readonly brokerDefaults?: readonly number[];
 }
 
 export type ByteRange = readonly [start: number, end: number];
@@ -81,6 +86,8 @@ export type ByteRange = readonly [start: number, end: number];
 export interface StoredFrame extends FrameFacts {
   /** Where its visible bytes are in {@link PageData.bytes}. */
   readonly stored: ByteRange;
+  /** An index into {@link Report.keyLists}; absent for a frame without config keys. */
+  readonly keys?: number;
 }
 
 export function packetKey({ capture, number }: PacketId): string {

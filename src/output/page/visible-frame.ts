@@ -8,7 +8,7 @@ import { isHugeDescribeConfigs } from '../../protocol/decode/deferred-configs.ts
 import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
 import { auxAt } from '../../protocol/decode/walk.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
-import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import type { MessageSide, Schemas } from '../../protocol/schema/schemas.ts';
 import { decodedRegions } from '../tree/regions.ts';
 import type { ByteRange, FrameFacts } from './report.ts';
 
@@ -46,8 +46,9 @@ export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame
       : length < frame.size + 4
         ? 'the rest is too large for this page'
         : null;
+  const verdicts = side === 'response' && exchange.brokerDefaults?.size ? { brokerDefaults: [...exchange.brokerDefaults] } : {};
   return {
-    facts: { apiKey, version: decoded?.plan.version ?? apiVersion, size: frame.size, length, hidden, error, missing },
+    facts: { apiKey, version: decoded?.plan.version ?? apiVersion, size: frame.size, length, hidden, error, missing, ...verdicts },
     bytes: withCorrelationId(Buffer.concat(parts), side, 0),
   };
 }
@@ -79,6 +80,14 @@ export function restoredBytes({ facts, bytes }: VisibleFrame, side: MessageSide,
   }
   restored.set(bytes.subarray(from), to);
   return withCorrelationId(restored, side, correlationId);
+}
+
+/** Decodes the result of {@link restoredBytes} as far as the original frame was decoded; null if there is no schema. */
+export function decodeRestored(schemas: Schemas, facts: FrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {
+  const { apiKey, version, error, length } = facts;
+  const plan = schemas.plan(apiKey, version, side);
+  const decoded = plan && decodeFrame(plan, bytes, 0, error?.offset ?? length);
+  return decoded && error ? { ...decoded, error, length } : decoded;
 }
 
 function withCorrelationId(bytes: Uint8Array, side: MessageSide, id: number): Uint8Array {

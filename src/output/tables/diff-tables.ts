@@ -1,5 +1,5 @@
 import { grouped } from '../../base/collections.ts';
-import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { exactPattern } from '../../contract/exact-pattern.ts';
 import { resourceText } from '../../contract/resource-text.ts';
 import type { DifferenceRow, SideValue, UnseenRow } from '../../contract/rows.ts';
@@ -49,12 +49,15 @@ function differencesText(rows: readonly DifferenceRow[], printer: TablePrinter, 
 }
 
 /** The command that shows how a config came to differ. */
-function timelineOf({ resourceTypeName, resourceName, key, topics = [resourceName] }: DifferenceRow, cells: Cells): Cell[] {
+function timelineOf(
+  { resourceTypeName, resourceName, key, brokers = [resourceName], topics = brokers }: DifferenceRow,
+  cells: Cells,
+): Cell[] {
   const resource = [...new Set(topics)].map((name) => `${resourceTypeName.toLowerCase()}:${name && exactPattern(name)}`).join();
   return cells.commandUnlessRedacted(['timeline', '--resource', resource, '--key', exactPattern(key)], 'How the first came about: ');
 }
 
-function nameOf({ resourceTypeName, resourceName, topics = [resourceName] }: DifferenceRow): string {
+function nameOf({ resourceTypeName, resourceName, brokers = [resourceName], topics = brokers }: DifferenceRow): string {
   return [...new Set(topics)].map((name) => resourceText(resourceTypeName, name)).join(' against ');
 }
 
@@ -65,7 +68,7 @@ function contentOf(side: SideValue | null): readonly unknown[] | null {
 function differenceCells({ key, left, right }: DifferenceRow, cells: Cells): Cell[] {
   // Brokers list some keys only while they are set.
   const absent = cells.notable(/^DYNAMIC_.*BROKER_CONFIG$/.test((left ?? right)?.sourceName ?? '') ? 'not set' : 'not there');
-  const showSource = left?.source !== right?.source;
+  const showSource = left?.source !== right?.source || left?.isDefault !== right?.isDefault;
   const seen = [left, right].map((side) => (side === null ? 'never' : cells.times.clock(side.time)));
   return [
     cells.plain(key),
@@ -75,7 +78,7 @@ function differenceCells({ key, left, right }: DifferenceRow, cells: Cells): Cel
 }
 
 function sideCell(key: string, side: SideValue, showSource: boolean, cells: Cells): Cell {
-  const notes = [meaningOf(key, side.value), showSource ? sourceText(side.sourceName) : ''].filter((note) => note !== '');
-  const text = side.value === '' ? '""' : (side.value ?? 'null');
+  const notes = [meaningOf(key, side.value), showSource ? sourceText(side.sourceName, side.isDefault) : ''].filter((note) => note !== '');
+  const text = describedValueText(side.value, side.isSensitive);
   return cells.good(notes.length === 0 ? text : `${text} (${notes.join(', ')})`);
 }

@@ -1,6 +1,7 @@
 import { bytesText, countText, many } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { FindingRow } from '../../contract/rows.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { FlowRow, GroupRow } from '../../contract/traffic-rows.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
@@ -62,7 +63,7 @@ export class LiveView {
       ),
       ...(filter ? [cells.notable(filter)] : []),
       ...lossWarnings(record.lost, cells),
-      ...(record.connections.tls > 0 ? [cells.bad('Encrypted connections are not counted: see --keylog.')] : []),
+      ...(undecryptedCount(record) > 0 ? [cells.bad('Encrypted connections are not counted: see --keylog.')] : []),
       ...(record.packets > 0 && this.#histories.size === 0
         ? [cells.plain(`No producer or consumer ${filter ? 'matches' : 'seen'} yet.`)]
         : []),

@@ -1,7 +1,7 @@
-import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { BROKER_DEFAULT, meaningOf, sourceText, visibleText } from '../../base/text/config-values.ts';
 import { resourceText } from '../../contract/resource-text.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
-import { configKey, isMislabelledDefault } from '../../protocol/schema/config-keys.ts';
+import { configKey } from '../../protocol/schema/config-keys.ts';
 import type { Cells } from './cells.ts';
 import type { ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
@@ -33,13 +33,13 @@ export class SynonymChains {
         columns: ['', '', '', ''].map((heading) => ({ heading })),
         prose: true,
         rows: [
-          ...synonyms.map(({ key: name, value, source, sourceName }, rank) => {
+          ...synonyms.map(({ key: name, value, sourceName, isDefault }, rank) => {
             const meaning = meaningOf(name, value);
-            const origin = isMislabelledDefault(resourceType, name, value, source) ? "the broker's default" : sourceText(sourceName);
-            const texts = [rank === 0 ? 'in effect' : 'overridden', name, (value || '""') + (meaning && ` (${meaning})`), origin];
+            const origin = sourceText(sourceName, isDefault);
+            const texts = [rank === 0 ? 'in effect' : 'overridden', name, visibleText(value ?? '') + (meaning && ` (${meaning})`), origin];
             return texts.map((text) => (rank === 0 ? cells.good(text) : cells.plain(text)));
           }),
-          ...(fallback ? [['overridden', fallback, '?', "the broker's default"].map((text) => cells.muted(text))] : []),
+          ...(fallback ? [['overridden', fallback, '?', BROKER_DEFAULT].map((text) => cells.muted(text))] : []),
         ],
         footers: isCut ? [cells.muted(`${this.#leftOut} more have other values: choose one with --resource.`)] : [],
       };

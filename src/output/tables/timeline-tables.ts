@@ -1,5 +1,5 @@
 import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
-import { configText, meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
@@ -23,11 +23,12 @@ const PART_ROWS = 2000;
 /** The resources of some rows, as a list. */
 type NamesOf = (rows: readonly HistoryRow[]) => string;
 
-/** Each change once, then the configs that didn't change. Without a terminal, each change is one line. */
+/** Each change once, then the configs that didn't change. Without a terminal, each change is one line. `type` is that of `--rows`. */
 export function* showTimeline(
   rows: Iterable<TimelineRow | AccessChangeRow | SynonymRow | NotableTopicsRow | UnseenRow>,
   printer: TablePrinter,
   cells: Cells,
+  type?: string,
 ): Generator<string> {
   const [changes, unseen, values] = [[] as HistoryRow[], [] as UnseenRow[], new UnchangedConfigs()];
   const chains = new SynonymChains();
@@ -45,7 +46,8 @@ export function* showTimeline(
   const mayHaveChanged = lines.filter((line) => line.length === 1 || line[0].effect !== 'none').flat();
   const unchanged = [...values.tables(mayHaveChanged, printer.width === null, list, cells), ...chains.tables(list, cells)];
   const isEmpty = changes.length + access.length + unchanged.length === 0;
-  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain('No change found in the configs that were read or written.'));
+  const nothing = type === undefined ? 'No change found in the configs that were read or written.' : `No rows of type ${type}.`;
+  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
   const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
   const nameOf = ({ resourceTypeName, resourceName, clusterId }: HistoryRow) =>
@@ -79,7 +81,11 @@ function historyTable({ key, resources, steps }: ConfigHistory, namesOf: NamesOf
   const [first] = steps;
   const { from } = first;
   const origin =
-    from.sourceName !== null ? sourceText(from.sourceName) : from.value === null && from.isSet === null ? 'not in the capture' : '';
+    from.sourceName !== null
+      ? sourceText(from.sourceName, from.isDefault)
+      : from.value === null && from.isSet === null
+        ? 'not in the capture'
+        : '';
   const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), cells.muted(origin)]];
   const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
@@ -175,9 +181,10 @@ function timeOf({ by, inherited, notBefore, notAfter }: HistoryRow): string | nu
   return by.length + inherited.length > 0 ? notBefore : notAfter;
 }
 
-function valueText({ isSensitive }: HistoryRow, { value, source, sourceName, isSet }: HistoryValue): string {
-  if (value === null && isSensitive && source !== null && sourceName !== 'DEFAULT_CONFIG') return 'hidden';
-  return value === '' ? '""' : (value ?? (isSet === false ? 'default' : '?'));
+/** A null value is withheld, or not in the capture. Without an override, a config may still have a static value. */
+function valueText({ isSensitive }: HistoryRow, { value, source, isDefault, isSet }: HistoryValue): string {
+  if (value !== null || (isSensitive && source !== null && !isDefault)) return describedValueText(value, isSensitive);
+  return isSet === false ? 'default' : '?';
 }
 
 function reasonCell(row: HistoryRow, cells: Cells): Cell {
@@ -201,7 +208,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     spellingText(row),
     effect === 'not-applied' && `no effect, ${misplacedText(row.resourceType, row.key) ?? 'the old value was still reported'}`,
     row.deleted && deletionText(row.deleted, cells),
-    showsNewSource && `now ${sourceText(to.sourceName)}`,
+    showsNewSource && `now ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)

@@ -1,5 +1,5 @@
 import { grouped } from '../../base/collections.ts';
-import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { resourceText } from '../../contract/resource-text.ts';
 import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
@@ -34,8 +34,8 @@ export class UnchangedConfigs {
     const lines = this.#lines(changes).flatMap((line) =>
       isPipe && this.#count <= MAX_SINGLE_LINES ? line.names.map((name) => ({ row: line.row, names: [name] })) : [line],
     );
-    const isDefault = ([{ row }]: readonly [Line, ...Line[]]) => Number(row.sourceName === 'DEFAULT_CONFIG');
-    const bySource = grouped(lines, ({ row }) => row.source).sort((one, other) => isDefault(one) - isDefault(other));
+    const isDefault = ([{ row }]: readonly [Line, ...Line[]]) => Number(row.isDefault);
+    const bySource = grouped(lines, ({ row }) => [row.source, row.isDefault]).sort((one, other) => isDefault(one) - isDefault(other));
     return bySource.map((group) => {
       const [
         {
@@ -46,13 +46,13 @@ export class UnchangedConfigs {
       const isOfOne = !isPipe && group.every(({ names }) => names.length === 1 && names[0] === only);
       const isNumber = group.every(({ row }) => /^-?\d+$/.test(row.value ?? '0'));
       return {
-        title: `Unchanged: ${sourceText(first.sourceName)}`,
+        title: `Unchanged: ${sourceText(first.sourceName, first.isDefault)}`,
         note: isOfOne ? only : '',
         columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
         prose: true,
         rows: group.map(({ row: { key, value, isSensitive }, names }) => [
           cells.plain(key),
-          cells.good(value === '' ? '""' : (value ?? (isSensitive ? 'hidden' : 'null'))),
+          cells.good(describedValueText(value, isSensitive)),
           cells.muted(meaningOf(key, value)),
           cells.subject(isOfOne ? '' : list(names)),
         ]),

@@ -67,7 +67,7 @@ export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange
 }
 
 function factsOf(exchange: ListedExchange, report: Report): Record<string, string | null> {
-  const { id, time, subject, result, latencyMs, client, server, first, last } = exchange;
+  const { id, time, subject, result, latencyMs, client, server, principal, first, last } = exchange;
   const { files } = report;
   const packets = [first, ...(last === null ? [] : [last])].map(([file, packet]) =>
     files.length > 1 ? `${packet} of ${files[file]}` : packet,
@@ -78,6 +78,7 @@ function factsOf(exchange: ListedExchange, report: Report): Record<string, strin
     Result: result,
     Latency: latencyMs === null ? null : exactMillisText(latencyMs),
     Connection: `${client} → ${server}`,
+    Principal: principal,
     Packets: packets.join(' to '),
     [files.length > 1 ? `Wireshark filter for ${files[first[0]]}` : 'Wireshark filter']: endpointsFilter(exchange, exchange.correlationId),
     Command: commandOf(report, ['show', id]),

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import { countText, many, millisText } from '../../base/text/quantities.ts';
-import type { ListedExchange } from '../../output/page/report.ts';
+import type { ListedExchange, Report } from '../../output/page/report.ts';
 import { isSelected, usePage } from '../context.ts';
 import { clock, matcher } from '../format.ts';
 import { Checkbox, Search, SelectedTime } from './controls.tsx';
@@ -17,10 +17,10 @@ export function Exchanges() {
   const listed = useMemo(() => {
     const matches = matcher(search);
     const found = exchanges.filter(
-      (each) => (!failed || each.isBad) && isSelected(Date.parse(each.time ?? ''), selection) && matches(searchedText(each)),
+      (each) => (!failed || each.isBad) && isSelected(Date.parse(each.time ?? ''), selection) && matches(searchedText(each, report)),
     );
     return slowest ? found.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1)) : found;
-  }, [exchanges, search, failed, slowest, selection]);
+  }, [report, exchanges, search, failed, slowest, selection]);
   const chosen = view.exchange === '' ? listed[0] : exchanges.find(({ id }) => id === view.exchange);
   const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
 
@@ -47,7 +47,7 @@ export function Exchanges() {
         <span id="found" class="soft" aria-live="polite">
           {countText(listed.length)} of {countText(exchanges.length)}
         </span>
-        <Search name="search" label="Search API, client, topic, error, packet:2010" />
+        <Search name="search" label="Search API, client, user, topic, config key, error, packet:2010" />
         <Checkbox name="failed" label="failed only" />
         <Checkbox name="slowest" label="slowest first" />
       </div>
@@ -82,6 +82,9 @@ export function Exchanges() {
   );
 }
 
-function searchedText({ id, api, clientId, client, server, version, subject, result, first, last }: ListedExchange): string {
-  return `${id} ${api} ${clientId ?? '(null)'} ${client} ${server} v${version} ${subject} ${result} packet:${first[1]} packet:${last?.[1] ?? ''}`;
+function searchedText(exchange: ListedExchange, { frames, keyLists }: Report): string {
+  const { id, api, clientId, principal, client, server, version, subject, result, first, last, request, response } = exchange;
+  const keys = [request, response].map((frame) => keyLists[frames[frame ?? -1]?.keys ?? -1]);
+  const packets = `packet:${first[1]} packet:${last?.[1] ?? ''}`;
+  return [id, api, clientId ?? '(null)', principal, client, server, `v${version}`, subject, result, packets, ...keys].join(' ');
 }

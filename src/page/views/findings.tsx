@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { many } from '../../base/text/quantities.ts';
 import type { OverviewFinding } from '../../contract/overview.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
 import { usePage, withSymptoms } from '../context.ts';
 import { commandOf, spanText } from '../format.ts';
@@ -25,8 +26,9 @@ export function Findings() {
   const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));
   const folded = causes.filter((cause) => !shown.includes(cause));
   const isChosenFolded = folded.flatMap((cause) => withSymptoms(cause, report.findings)).some(({ id }) => id === view.finding);
-  const { lost, connections } = report.record;
-  const isComplete = report.caveats.length + lossTexts(lost).length + connections.tls === 0 && !report.findings.some(isCaptureIncomplete);
+  const { lost } = report.record;
+  const isComplete =
+    report.caveats.length + lossTexts(lost).length + undecryptedCount(report.record) === 0 && !report.findings.some(isCaptureIncomplete);
   return (
     <section id="findings" aria-label="Findings">
       {problems === 0 && (

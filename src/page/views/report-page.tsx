@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import { bytesText, durationText, many } from '../../base/text/quantities.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
 import type { Report } from '../../output/page/report.ts';
 import { PageContext, type PageState, usePage, withSymptoms } from '../context.ts';
@@ -57,7 +58,8 @@ function highlightOf({ findings }: Report, id: string | undefined): PageState['h
 
 function Header() {
   const { report, axis, browser } = usePage();
-  const { packets, bytes, connections } = report.record;
+  const { packets, bytes } = report.record;
+  const undecrypted = undecryptedCount(report.record);
   const losses = lossTexts(report.record.lost);
   const omitted = Object.entries({ exchange: report.exchangeCount - report.exchanges.length, ...report.omitted })
     .filter(([, count]) => count > 0)
@@ -76,7 +78,7 @@ function Header() {
             {many(packets, 'packet')}, {bytesText(bytes)}
           </span>
           {report.exchangeCount > 0 && <span>{many(report.exchangeCount, 'exchange')}</span>}
-          {connections.tls > 0 && <span>{many(connections.tls, 'TLS connection')} not decrypted</span>}
+          {undecrypted > 0 && <span>{many(undecrypted, 'TLS connection')} not decrypted</span>}
           {report.isRedacted && <span>names are pseudonyms</span>}
         </p>
         {losses.length > 0 && <p class="soft">Lost or unreadable: {losses.join(', ')}.</p>}

@@ -26,6 +26,10 @@ export interface DecodedExchange {
   readonly context: MessageContext | null;
   /** Configs that a filter leaves out; null where there are none. */
   readonly leftOut: LeftOut | null;
+  /** The resources of a DescribeConfigs exchange that don't match the filter. Tables and rows omit them; records and trees stay whole. */
+  readonly otherResources?: Omit<LeftOut, 'count'>;
+  /** Present in a redacted exchange, whose values no longer show this: the tape entries of the response's `broker-default` configs. */
+  readonly brokerDefaults?: ReadonlySet<number>;
   /** Name of the capture with the request's first byte, as given; `-` for standard input. */
   readonly captureName: string;
   /** The first packet that has a time, from which relative times count; null where none had one. */

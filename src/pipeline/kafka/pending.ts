@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { Frame } from './exchange.ts';
+import { Queue, type ReadonlyList } from './queue.ts';
 
 /** A request that awaits its response. */
 export interface PendingRequest {
@@ -64,7 +65,7 @@ export class PendingRequests {
   #keptBytes = 0;
   #lastClientId: Uint8Array | null = null;
   /** By correlation id, oldest first, without SASL tokens; null while few requests are pending. */
-  #byId: Map<number, PendingRequest[]> | null = null;
+  #byId: Map<number, Queue<PendingRequest>> | null = null;
   /** The highest `ordinal` of an answered request. */
   #lastAnswered = -1;
 
@@ -121,8 +122,8 @@ export class PendingRequests {
     else if (this.#size === INDEXED_FROM) this.#byId = this.#index();
   }
 
-  #index(): Map<number, PendingRequest[]> {
-    const byId = new Map<number, PendingRequest[]>();
+  #index(): Map<number, Queue<PendingRequest>> {
+    const byId = new Map<number, Queue<PendingRequest>>();
     for (let request = this.#oldest; request !== null; request = request.after) addTo(byId, request);
     return byId;
   }
@@ -136,7 +137,7 @@ export class PendingRequests {
   }
 
   /** The requests with this correlation id, oldest first. The list is valid only until a request is added or removed. */
-  withId(correlationId: number): readonly PendingRequest[] {
+  withId(correlationId: number): ReadonlyList<PendingRequest> {
     if (this.#byId !== null) return this.#byId.get(correlationId) ?? NO_REQUESTS;
     let found: PendingRequest[] | null = null;
     for (let request = this.#oldest; request !== null; request = request.after) {
@@ -150,14 +151,14 @@ export class PendingRequests {
   /** The oldest request with this correlation id; null if there is none. */
   oldestWithId(correlationId: number): PendingRequest | null {
     let request = this.#oldest;
-    if (this.#byId !== null && request?.correlationId !== correlationId) return this.#byId.get(correlationId)?.[0] ?? null;
+    if (this.#byId !== null && request?.correlationId !== correlationId) return this.#byId.get(correlationId)?.oldest ?? null;
     while (request !== null && (request.correlationId !== correlationId || request.isToken)) request = request.after;
     return request;
   }
 
   /** The newest request with this correlation id; null if there is none. */
   newestWithId(correlationId: number): PendingRequest | null {
-    if (this.#byId !== null) return this.#byId.get(correlationId)?.at(-1) ?? null;
+    if (this.#byId !== null) return this.#byId.get(correlationId)?.newest ?? null;
     let request = this.#newest;
     while (request !== null && (request.correlationId !== correlationId || request.isToken)) request = request.before;
     return request;
@@ -208,16 +209,16 @@ export class PendingRequests {
   }
 }
 
-function addTo(byId: Map<number, PendingRequest[]>, request: PendingRequest): void {
+function addTo(byId: Map<number, Queue<PendingRequest>>, request: PendingRequest): void {
   if (request.isToken) return;
   const same = byId.get(request.correlationId);
-  if (same === undefined) byId.set(request.correlationId, [request]);
-  else same.push(request);
+  if (same === undefined) byId.set(request.correlationId, new Queue(request));
+  else same.add(request);
 }
 
-function removeFrom(byId: Map<number, PendingRequest[]>, request: PendingRequest): void {
+function removeFrom(byId: Map<number, Queue<PendingRequest>>, request: PendingRequest): void {
   const same = byId.get(request.correlationId);
   if (same === undefined || request.isToken) return;
   if (same.length === 1) byId.delete(request.correlationId);
-  else same.splice(same.indexOf(request), 1);
+  else same.remove(request);
 }

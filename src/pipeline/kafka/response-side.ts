@@ -88,7 +88,7 @@ export class ResponseSide extends ConversationSide {
   #candidatesFor(correlationId: number): readonly PendingRequest[] {
     const { conversation } = this;
     const all = conversation.pending.withId(correlationId);
-    if (all.length < 2) return all;
+    if (all.length < 2) return all.slice(0);
     const next = all.findIndex((request) => !conversation.pending.isOvertaken(request));
     if (next < 0) return all.slice(0, MAX_CANDIDATES);
     if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));

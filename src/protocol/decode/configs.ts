@@ -1,6 +1,7 @@
-import { DEFAULT_CONFIG } from '../schema/enums.ts';
+import { isDefaultConfig, originOf, type ReportedConfig } from '../schema/config-verdicts.ts';
 import { textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';
+import { resourceEntries } from './resources.ts';
 import { isUnmarkedSecret } from './secrets.ts';
 import { auxAt, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
@@ -12,13 +13,7 @@ export interface ConfigEntry {
 }
 
 /** One config in a DescribeConfigs response. */
-export interface DescribedConfig {
-  readonly key: string;
-  readonly value: string | null;
-  /** Null in version 0. */
-  readonly source: number | null;
-  /** Version 0 has this flag instead of `source`. Kafka 3.9 leaves it false for all configs, so only `true` is meaningful. */
-  readonly isDefault?: boolean;
+export interface DescribedConfig extends ReportedConfig {
   /** The broker marked the config as sensitive, or its key is named like a secret. */
   readonly isSensitive: boolean;
 }
@@ -42,7 +37,7 @@ export function* describedConfigs(response: Decoded, result: number, leftOut: Re
 }
 
 /** Reads a config in one pass over its fields, since a response has many configs. Null if decoding stopped before `isSensitive`. */
-function configAt(response: Decoded, entry: number): DescribedConfig | null {
+export function configAt(response: Decoded, entry: number): DescribedConfig | null {
   let key = NO_ENTRY;
   let value = NO_ENTRY;
   let source: number | null = null;
@@ -75,15 +70,35 @@ function configAt(response: Decoded, entry: number): DescribedConfig | null {
   return null;
 }
 
-/**
- * Whether a config was set explicitly: its source isn't DEFAULT_CONFIG or, in version 0, `isDefault` is false. A config with neither field
- * is part of a request that sets it.
- */
-export function isSet(decoded: Decoded, config: number): boolean {
-  const source = memberEntry(decoded, config, 'configSource');
-  if (source !== NO_ENTRY) return auxAt(decoded, source) !== DEFAULT_CONFIG;
-  const isDefault = memberEntry(decoded, config, 'isDefault');
-  return isDefault === NO_ENTRY || auxAt(decoded, isDefault) === 0;
+/** The synonyms of a described config in order of precedence, as far as they were decoded. */
+export function synonymsAt(response: Decoded, config: number): ReportedConfig[] {
+  const synonyms: ReportedConfig[] = [];
+  for (const synonym of childEntries(response, memberEntry(response, config, 'synonyms'))) {
+    const text = (name: string) => textAt(response, memberEntry(response, synonym, name));
+    const source = memberEntry(response, synonym, 'source');
+    if (source !== NO_ENTRY) synonyms.push({ key: text('name') ?? '', value: text('value'), source: auxAt(response, source) });
+  }
+  return synonyms;
+}
+
+/** Whether a config of any message has its default value. A config without a source or a flag for defaults is one that a request sets. */
+export function isDefaultAt(decoded: Decoded, resourceType: number, { index, key }: ConfigEntry): boolean {
+  const code = (name: string) => {
+    const member = memberEntry(decoded, index, name);
+    return member === NO_ENTRY ? null : auxAt(decoded, member);
+  };
+  const value = textAt(decoded, memberEntry(decoded, index, 'value'));
+  return isDefaultConfig(resourceType, { key, value, source: code('configSource'), isDefault: Boolean(code('isDefault')) });
+}
+
+/** The tape entries of the configs in a DescribeConfigs response whose origin is `broker-default`. */
+export function brokerDefaultsIn(response: Decoded): number[] {
+  return [...resourceEntries(response)].flatMap(({ index: result, type }) =>
+    [...childEntries(response, memberEntry(response, result, 'configs'))].filter((index) => {
+      const config = configAt(response, index);
+      return config !== null && originOf(type, config) === 'broker-default';
+    }),
+  );
 }
 
 /** Whether a DescribeConfigs request asks for all configs of a resource: it names no keys. */

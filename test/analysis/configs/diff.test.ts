@@ -156,8 +156,12 @@ test('filters choose what is compared', async (t) => {
 
 test('what nobody set on either side can be left out', async (t) => {
   const connections: readonly ScriptedConnection[] = [
-    { server: '10.0.0.1:9092', script: [describe(0, 'broker:1', [config('port', '1'), config('rack', 'a')])] },
-    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', script: [describe(1, 'broker:2', [config('port', '2'), config('rack', 'b', 4)])] },
+    { server: '10.0.0.1:9092', script: [describe(0, 'broker:1', [config('vendor.port', '1'), config('rack', 'a')])] },
+    {
+      server: '10.0.0.2:9092',
+      client: '10.0.0.9:40001',
+      script: [describe(1, 'broker:2', [config('vendor.port', '2'), config('rack', 'b', 4)])],
+    },
   ];
   t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', connections, { onlySet: true })), ['1 rack: a/5 b/4']);
 });

@@ -257,7 +257,7 @@ test('sensitive values are compared, and shown only where asked', async (t) => {
 });
 
 test('only what somebody had set at some time, with all its values', async (t) => {
-  const script = [retention(0, '1', 1), retention(1, '2', 5), describe(2, 'topic:orders', [{ key: 'segment.ms', value: '3' }])];
+  const script = [retention(0, '1', 1), retention(1, '2', 5), describe(2, 'topic:orders', [{ key: 'segment.ms', value: '604800000' }])];
   t.deepEqual(valuesOf(await timelineOf([captureOf({ script })], { onlySet: true })), [
     '10.0.0.1:9092 retention.ms=1/1 x1',
     '10.0.0.1:9092 retention.ms=2/5 x1',

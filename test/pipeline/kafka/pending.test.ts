@@ -57,7 +57,10 @@ test('few or many, in whatever order they are answered, it is as if they stood i
         t.is(pending.token, list.find((request) => request.isToken) ?? null);
         const withId = list.filter((request) => request.correlationId === id && !request.isToken);
         t.deepEqual(
-          pending.withId(id).map((request) => request.ordinal),
+          pending
+            .withId(id)
+            .slice(0)
+            .map((request) => request.ordinal),
           withId.map((request) => request.ordinal),
         );
         t.is(pending.oldestWithId(id), withId[0] ?? null);

@@ -108,7 +108,7 @@ test('a datagram with a hole is reported at the end, with what is missing', (t) 
   const { segments, diagnostics } = decodePackets([on6(first), on6(third)]);
   t.deepEqual(segments, []);
   t.like(diagnostics, [
-    { message: 'IPv6 datagram 7 from 2001:db8::1 to 2001:db8::2: 88 bytes in fragments, 32 bytes never came', packet: 1, bytes: 88 },
+    { message: 'IPv6 datagram 7 from [2001:db8::1] to [2001:db8::2]: 88 bytes in fragments, 32 bytes never came', packet: 1, bytes: 88 },
   ]);
   t.is(diagnostics.length, 1);
 });

@@ -1,5 +1,6 @@
 import type { ChangeMembers } from '../../../contract/rows.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
+import { canonical, isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import * as codes from '../../../protocol/schema/enums.ts';
 
 /** What the capture shows of a config at one moment; null is unknown. */
@@ -65,26 +66,7 @@ export function afterEdit(resource: Resource, { op, value }: ConfigEdit, before:
 /** The longest list that APPEND and SUBTRACT are computed for: each step keeps a copy of it. */
 const MAX_VALUE_LENGTH = 1024;
 
-/** The items of a config of type LIST. */
-export function listItems(value: string): string[] {
-  return value.split(',').flatMap((item) => item.trim() || []);
-}
-
-/** Brokers report values as parsed (`ConfigDef.parseType`, `convertToString`): `TRUE` as `true`, `.50` as `0.5`, `a, b` as `a,b`. */
-export function canonical(value: string): string {
-  const text = value.trim();
-  if (text.length > 32) return listItems(text).join(',');
-  if (/^[+-]?\d+$/.test(text)) return String(BigInt(text));
-  if (/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return String(Number(text));
-  if (/^(true|false)$/i.test(text)) return text.toLowerCase();
-  const list = listItems(text).join(',');
-  return list === 'delete,compact' ? 'compact,delete' : list;
-}
-
-/** Whether both values are known, and mean the same to Kafka. */
-export function isSameValue(one: string | null, other: string | null): boolean {
-  return one !== null && other !== null && (one === other || canonical(one) === canonical(other));
-}
+export { canonical, isSameValue, listItems };
 
 /** Whether two states agree in everything that is known of both. */
 export function agree(one: ConfigValue, other: ConfigValue): boolean {

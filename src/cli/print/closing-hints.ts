@@ -1,0 +1,54 @@
+import { commandText } from '../../base/text/shell.ts';
+import { safeText } from '../../output/safe-text.ts';
+import { paint } from '../../output/theme.ts';
+import { wrapCommand, wrapText } from '../../output/wrap.ts';
+import { apiKeysOf, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import type { Parsed } from '../arguments/command.ts';
+import type { dissectOptions } from '../arguments/options.ts';
+import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
+import type { Run } from '../run/run.ts';
+
+type PrintArguments = Parsed<typeof dissectOptions>;
+
+/** With more captures than this, the suggested command has the placeholder CAPTURE instead of their names. */
+const MAX_NAMED_CAPTURES = 3;
+
+/** The requests that change configs, and that `timeline` shows. */
+const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
+
+/** Points to `timeline` if the capture has requests that write configs, since a response doesn't say who set a value. */
+export async function printTimelineHint(parsed: PrintArguments, run: Run): Promise<void> {
+  if (run.streams.terminal === null || ![...writeApis].some((api) => run.totals?.apis.has(api))) return;
+  await printHint('The capture has requests that write configs. To see who changed what:', ['timeline'], parsed, run);
+}
+
+/**
+ * Ends a numbered list with an example `show` command. Exchange numbers count only the selected APIs, so `show` needs the same `--api`. If
+ * stdout is not a terminal, the hint goes to stderr, and only if `--api` selects other APIs than the default.
+ */
+export async function printShowHint(number: number, parsed: PrintArguments, run: Run): Promise<void> {
+  const api = apiWords(parsed.api);
+  if (run.inputs.isInterface || (run.streams.terminal === null && api.length === 0)) return;
+  await printHint('To see one exchange in full:', ['show', String(number), ...api], parsed, run);
+}
+
+async function printHint(lead: string, words: readonly string[], parsed: PrintArguments, run: Run): Promise<void> {
+  const { streams, inputs, writer } = run;
+  const isNamed = inputs.isInterface || (inputs.canReadAgain && inputs.captureWords.length <= MAX_NAMED_CAPTURES);
+  const captures = isNamed ? inputs.words : [...inputs.keyLogs.flatMap((name) => ['--keylog', name]), 'CAPTURE'];
+  const command = safeText(commandText(['kafka-dissect', ...words, ...(run.redactor ? ['--redact'] : []), ...captures]));
+  if (streams.terminal === null) {
+    run.note([[lead, ...wrapCommand(command, Number.POSITIVE_INFINITY)].join(' ')]);
+    return;
+  }
+  const { about } = await createTerminalTheme(parsed, streams);
+  const width = terminalWidth(streams) ?? Number.POSITIVE_INFINITY;
+  const lines = [...wrapText(lead, width), ...wrapCommand(command, width - 2).map((line) => `  ${line}`)];
+  writer.buffer.utf8(`\n${lines.map((line) => `${paint(about, line)}\n`).join('')}`);
+}
+
+function apiWords(apis: PrintArguments['api']): string[] {
+  if (apis === 'all') return ['--api', 'all'];
+  if (apis === undefined || (apis.size === 1 && apis.has(DESCRIBE_CONFIGS))) return [];
+  return ['--api', Array.from(apis, (key) => apiNames.get(key) ?? key).join()];
+}

@@ -1,0 +1,164 @@
+import { nanosBetween } from '../../pipeline/capture/packet.ts';
+import type { ShownConfig, ShownResource } from '../shown-configs.ts';
+import { type ConfigDifference, differ, type ResponseRef, synonymDifferences } from './differences.ts';
+import type { MemoryLimit } from './memory-limit.ts';
+
+/** The memory of one key in a `Map`, measured on Node 20. */
+const KEY_BYTES = 48;
+
+/** The first and the last response that showed something. */
+interface Period {
+  readonly first: ResponseRef;
+  last: ResponseRef;
+}
+
+interface KnownConfig extends Period {
+  /** Null if responses with all keys didn't list it. */
+  readonly config: ShownConfig | null;
+}
+
+/** What responses have said of one resource. */
+interface KnownResource {
+  /** The configs in the first response with all keys. Most topics have the same ones, and then share this map. */
+  all: (Period & { readonly configs: ReadonlyMap<string, ShownConfig> }) | null;
+  /** The keys that changed since then, or that were asked for by name. They take precedence over `all`. */
+  readonly single: Map<string, KnownConfig>;
+}
+
+/** One resource in one response. */
+export interface Description {
+  readonly resource: ShownResource;
+  /** The request asked for all keys, and all were decoded. Only then does a missing key mean something. */
+  readonly hasAllKeys: boolean;
+  readonly seen: ResponseRef;
+}
+
+/** Remembers the configs of each resource, and finds how a response differs from them. */
+export class KnownConfigs {
+  /** By the resource's title: the latest values from any server, and from each server. */
+  readonly #latest = new Map<string, KnownResource>();
+  readonly #byServer = new Map<string, KnownResource>();
+  /** Equal configs and equal lists of configs are stored once. */
+  readonly #configs = new Map<string, { readonly id: number; readonly config: ShownConfig }>();
+  readonly #lists = new Map<string, ReadonlyMap<string, ShownConfig>>();
+  readonly #limit: MemoryLimit;
+
+  constructor(limit: MemoryLimit) {
+    this.#limit = limit;
+  }
+
+  /**
+   * Compares with the same server's last values, or else with another server's. A difference counts if the old or the new config matches the
+   * filter. `hasUnknown` says that some matching config, or its synonyms, had nothing to be compared with.
+   */
+  compare(description: Description): { readonly differences: ConfigDifference[]; readonly hasUnknown: boolean } {
+    const { resource, seen } = description;
+    const [own, latest] = [this.#byServer.get(ownKey(description)), this.#latest.get(resource.title)];
+    const differences: ConfigDifference[] = [];
+    let hasUnknown = false;
+    for (const [key, after] of statesIn(description, own, latest)) {
+      const known = [knownIn(own, key), knownIn(latest, key)].filter((each) => each !== null);
+      if (after?.isChosen && !known.some(({ config }) => config === null || !hasMoreDetail(after, config))) hasUnknown = true;
+      const other = known.find(({ config }) => isDifferent(config, after));
+      if (other === undefined || !(other.config?.isChosen || after?.isChosen)) continue;
+      const { config: before, first, last } = other;
+      const kind = last.server !== seen.server ? 'other-server' : overlaps(first, seen) ? 'overlap' : 'change';
+      const place = { kind, resource: resource.title, key } as const;
+      if (differ(before, after)) differences.push({ ...place, isSynonym: false, before, after, since: kind === 'overlap' ? first : last });
+      // Later responses may have had no synonyms, so only the first one is known to have had these.
+      for (const [old, now] of synonymDifferences(before, after))
+        differences.push({ ...place, isSynonym: true, before: old, after: now, since: kind === 'other-server' ? last : first });
+    }
+    return { differences, hasUnknown };
+  }
+
+  /** At the memory limit, a resource that can't be kept up to date is forgotten. */
+  remember(description: Description): void {
+    const stores = [
+      [this.#byServer, ownKey(description)],
+      [this.#latest, description.resource.title],
+    ] as const;
+    for (const [store, name] of stores) {
+      const known = store.get(name) ?? (this.#limit.reserve(name) ? { all: null, single: new Map() } : null);
+      if (known !== null && this.#update(known, description)) store.set(name, known);
+      else store.delete(name);
+    }
+  }
+
+  #update(known: KnownResource, description: Description): boolean {
+    const { resource, hasAllKeys, seen } = description;
+    if (hasAllKeys && known.all === null) {
+      const configs = this.#sharedList(resource.configs);
+      if (configs === null) return false;
+      known.all = { configs, first: seen, last: seen };
+    }
+    for (const [key, config] of statesIn(description, known)) {
+      const old = knownIn(known, key);
+      const isChanged = old !== null && isDifferent(old.config, config);
+      const isNew = old === null || isChanged || (config !== null && old.config !== null && hasMoreDetail(config, old.config));
+      if (!isNew && hasAllKeys && !known.single.has(key)) continue;
+      if (!known.single.has(key) && !this.#limit.reserve('')) return false;
+      // A response that may be older than the known value doesn't replace it.
+      if (isChanged && overlaps(old.first, seen)) known.single.set(key, old);
+      else if (!isNew) known.single.set(key, { ...old, last: seen });
+      else {
+        const shared = config && this.#shared(config)?.config;
+        if (shared === undefined) return false;
+        known.single.set(key, { config: shared, first: seen, last: seen });
+      }
+    }
+    if (hasAllKeys && known.all !== null) known.all.last = seen;
+    return true;
+  }
+
+  #shared(config: ShownConfig): { readonly id: number; readonly config: ShownConfig } | undefined {
+    const text = JSON.stringify(config);
+    if (!this.#configs.has(text) && this.#limit.reserve(text, text.length)) this.#configs.set(text, { id: this.#configs.size, config });
+    return this.#configs.get(text);
+  }
+
+  #sharedList(configs: readonly ShownConfig[]): ReadonlyMap<string, ShownConfig> | null {
+    const shared = configs.flatMap((config) => this.#shared(config) ?? []);
+    if (shared.length < configs.length) return null;
+    const ids = shared.map(({ id }) => id).join();
+    if (!this.#lists.has(ids) && this.#limit.reserve(ids, KEY_BYTES * shared.length))
+      this.#lists.set(ids, new Map(shared.map(({ config }) => [config.key, config])));
+    return this.#lists.get(ids) ?? null;
+  }
+}
+
+function ownKey({ resource, seen }: Description): string {
+  return `${seen.server} ${resource.title}`;
+}
+
+/** The configs of a description by key. If it has all keys, the known keys that it lacks are null. */
+function statesIn(
+  { resource, hasAllKeys }: Description,
+  ...known: readonly (KnownResource | undefined)[]
+): Map<string, ShownConfig | null> {
+  const states = new Map<string, ShownConfig | null>();
+  for (const config of resource.configs) states.set(config.key, config);
+  if (!hasAllKeys) return states;
+  for (const keys of known.flatMap((each) => [each?.all?.configs.keys() ?? [], each?.single.keys() ?? []]))
+    for (const key of keys) if (!states.has(key)) states.set(key, null);
+  return states;
+}
+
+function knownIn(resource: KnownResource | undefined, key: string): KnownConfig | null {
+  const { single, all } = resource ?? {};
+  return single?.get(key) ?? (all ? { config: all.configs.get(key) ?? null, first: all.first, last: all.last } : null);
+}
+
+function isDifferent(before: ShownConfig | null, after: ShownConfig | null): boolean {
+  return differ(before, after) || synonymDifferences(before, after).length > 0;
+}
+
+/** Whether a config has a source or synonyms that an earlier report of it lacked. */
+function hasMoreDetail(config: ShownConfig, earlier: ShownConfig): boolean {
+  return (config.source !== null && earlier.source === null) || (config.synonyms.length > 0 && earlier.synonyms.length === 0);
+}
+
+/** Whether the later request was sent before the earlier response arrived. A broker handles the requests of one connection in order. */
+function overlaps(earlier: ResponseRef, later: ResponseRef): boolean {
+  return earlier.stream !== later.stream && nanosBetween(later.askedAt, earlier.answeredAt) > 0;
+}

@@ -1,0 +1,110 @@
+import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
+import { visibleText } from '../../base/text/config-values.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
+import { countText, many } from '../../base/text/quantities.ts';
+import type { ShownValue } from '../shown-configs.ts';
+import { absentText, originText, valueText } from './config-rows.ts';
+import type { ConfigDifference } from './differences.ts';
+import type { MemoryLimit } from './memory-limit.ts';
+import { INDENT, STEP, textLines, type View } from './view.ts';
+
+/** With the closing hints, this many histories fit on a screen. */
+const LISTED_HISTORIES = 8;
+/** Of a config that changes more often, the first changes and the last one are listed. */
+const LISTED_STEPS = 4;
+const NAMED_RESOURCES = 2;
+/** A longer value is only measured here. Its exchange shows what changed in it. */
+const MAX_VALUE_CHARACTERS = 48;
+
+/** The values that one server reported for one config, in order. */
+interface History {
+  readonly server: string;
+  readonly resource: string;
+  readonly key: string;
+  readonly initial: string;
+  readonly steps: { readonly value: string; readonly number: number }[];
+  count: number;
+}
+
+/** Collects the changes that a run shows, for the list at its end. */
+export class SeenChanges {
+  readonly #histories = new Map<string, History>();
+  readonly #limit: MemoryLimit;
+
+  constructor(limit: MemoryLimit) {
+    this.#limit = limit;
+  }
+
+  /** `number` is that of the exchange with these differences. */
+  add(differences: readonly ConfigDifference[], number: number): void {
+    for (const difference of differences) {
+      if (difference.kind !== 'change') continue;
+      const { resource, before, after, since } = difference;
+      const key = keyText(difference);
+      const id = JSON.stringify([since.server, resource, key]);
+      if (!this.#histories.has(id) && this.#limit.reserve(id, id.length))
+        this.#histories.set(id, { server: since.server, resource, key, initial: stepText(before, difference), steps: [], count: 0 });
+      const history = this.#histories.get(id);
+      if (history !== undefined)
+        history.steps[Math.min(history.count++, LISTED_STEPS - 1)] = { value: stepText(after, difference), number };
+    }
+  }
+
+  /** Changes of single resources come first. Those of many are mostly inherited from a broker, and share one entry. */
+  lines(view: View): string[] {
+    const ofConfigs = grouped(this.#histories.values(), ({ resource, key }) => [resource, key]);
+    const distinct = ofConfigs.flatMap((ofServers) => {
+      const variants = grouped(ofServers, valuesOf);
+      const servers = (variant: readonly History[]) =>
+        variants.length === 1 ? '' : ` at ${variant.map(({ server }) => server).join(', ')}`;
+      return variants.map((variant) => ({ history: variant[0], where: servers(variant) }));
+    });
+    const entries = grouped(distinct, ({ history, where }) => [history.key, where, valuesOf(history)]);
+    entries.sort((one, other) => Number(one.length > 1) - Number(other.length > 1));
+    if (entries.length === 0) return [];
+    const { theme } = view;
+    const more = entries.length - LISTED_HISTORIES;
+    return [
+      ...textLines('Changes seen in these responses', theme.heading, view, 0),
+      ...entries.slice(0, LISTED_HISTORIES).flatMap((entry) => {
+        const [{ history, where }] = entry;
+        return [
+          ...textLines(`${resourcesText(entry)}${where}: ${history.key}`, theme.type, view, INDENT, INDENT + 2 * STEP),
+          ...textLines(historyText(history), theme.code, view, INDENT + STEP, INDENT + STEP),
+        ];
+      }),
+      ...(more > 0 ? textLines(`and ${countText(more)} more; search above for "changed"`, theme.about, view, INDENT) : []),
+    ];
+  }
+}
+
+function valuesOf({ initial, steps, count }: History): unknown[] {
+  return [initial, count, ...steps.map(({ value }) => value)];
+}
+
+function keyText({ key, isSynonym, before, after }: ConfigDifference): string {
+  const synonym = isSynonym ? (after ?? before) : null;
+  return synonym === null ? visibleText(key) : `${visibleText(synonym.key)} (${originText(synonym)}), which ${visibleText(key)} overrides`;
+}
+
+/** The source is added where the old and the new value read the same. */
+function stepText(config: ShownValue | null, { before, after, isSynonym }: ConfigDifference): string {
+  if (config === null) return absentText(isSynonym);
+  const length = config.value?.length ?? 0;
+  const longValue = `(${config === before ? 'a' : 'another'} value of ${many(length, 'character')})`;
+  const text = length > MAX_VALUE_CHARACTERS ? longValue : valueText(config, false);
+  return before?.value === after?.value ? `${text}, ${originText(config)}` : text;
+}
+
+/** `604800000 (7 d) → 3600000 (1 h) in #250 → 86400000 (1 d) in #622` */
+function historyText({ initial, steps, count }: History): string {
+  const texts = steps.map(({ value, number }) => `→ ${value} in #${number}`);
+  if (count > steps.length) texts.splice(-1, 0, `→ ${many(count - steps.length, 'more change')}`);
+  return [initial, ...texts].map(nonBreaking).join(' ');
+}
+
+function resourcesText(entry: NonEmpty<{ readonly history: History }>): string {
+  const names = unique(entry, ({ history }) => history.resource);
+  const named = names.slice(0, NAMED_RESOURCES).join(', ');
+  return names.length > NAMED_RESOURCES ? `${named} and ${countText(names.length - NAMED_RESOURCES)} more` : named;
+}
