@@ -34,7 +34,10 @@ step_shared-open() {
 step_shared-answers() { shared_check answers; }
 step_shared-released() { warm shared_check released; }
 step_shared-library() { shared_check library; }
-step_shared-terminal() { shared_check terminal; }
+step_shared-terminal() {
+  shared_check terminal
+  offline counted node "$shared/todo/review/check.mjs"
+}
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
 
 shared_check() { offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}"; }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import test from 'ava';
 import { execute } from '../../src/cli/execute.ts';
-import { withStreams } from '../helpers/run-cli.ts';
+import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 
 const CLEAN = 'captures/kafka2.8-franz-v4.pcap';
@@ -78,4 +78,17 @@ test.serial('a key log without the right secrets is explained on a terminal', as
 
 test.serial('on a terminal, a blank line separates findings', async (t) => {
   t.regex((await onTerminals('summary', '--no-color', GAP)).stdout, /\nWhat stands out\n {2}✖ .*\n(?: {5}.*\n)+\n {2}• /);
+});
+
+test('a TLS handshake that got no TLS response is not counted as undecrypted', async (t) => {
+  const capture = 'captures/incident-orders-retention.pcap.gz';
+  for (const args of [
+    [],
+    ['timeline', '-f', 'table'],
+    ['summary', '-f', 'table'],
+    ['diff', '-f', 'table', '--left', '@+43s', '--right', '@+192s'],
+  ]) {
+    const { stdout, stderr } = await runCli([...args, capture]);
+    t.notRegex(stdout + stderr, /--keylog/, args.join(' '));
+  }
 });

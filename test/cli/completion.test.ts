@@ -94,7 +94,7 @@ shellTest('bash')('bash completes by its script, and parts words at = and :', (t
   ];
   t.is(
     inShell(t, 'bash', (script) => ['-c', `source ${script}; ${presses.join('; ')}`]),
-    '--format\n33,IncrementalAlterConfigs\ntree ndjson line configs\ntree ndjson line configs\ntopic:\n\n',
+    '--format\n33,IncrementalAlterConfigs\ntree ndjson line configs csv\ntree ndjson line configs csv\ntopic:\n\n',
   );
 });
 

@@ -117,3 +117,8 @@ for (const [title, words, message] of errors) {
 function explain(words: readonly string[]) {
   return runCli(['explain', ...words]);
 }
+
+test('a number that is an API key and an error code begins by pointing to the error', async (t) => {
+  t.regex((await runCli(['explain', '29'])).stdout, /^This is API key 29\. .*TOPIC_AUTHORIZATION_FAILED.*explain error:29\n\nDescribeAcls/);
+  t.regex((await runCli(['explain', 'DescribeAcls'])).stdout, /^DescribeAcls/);
+});

@@ -161,3 +161,11 @@ test('a key after --redact is not printed, and --redact=KEY is suggested', async
   t.notRegex(stderr, /hunter2/);
   t.regex((await runCli(['--redact', 'none.pcap'])).stderr, /--redact=KEY\n.*none\.pcap: capture-unreadable: no such file/);
 });
+
+test('a key log beside a capture is named, but not used', async (t) => {
+  const name = 'captures/kafka4.1-java-tls1.3-client-certificate';
+  const { stdout, stderr } = await runCli([`${name}.pcap`]);
+  t.is(stdout, '');
+  t.true(stderr.includes(`to use it, add --keylog ${name}.keys`));
+  t.notRegex((await runCli(['captures/kafka4.1-tls1.3.pcap'])).stderr, /lies beside/);
+});

@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
+import { captureOf, describe, describeTogether } from '../analysis/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { whyMissing } from '../helpers/maven.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -29,7 +30,7 @@ for (const command of ['', 'summary ', 'explain DescribeConfigs # ', '--help # '
   });
 }
 
-for (const command of ['traffic', '-f line']) {
+for (const command of ['traffic', '-f line --topic payments']) {
   linuxTest(`kafka-dissect ${command} prints less than a screen: the answer comes first, then the warnings`, async (t) => {
     const lines = await shownLines(`kafka_dissect ${command} ${CAPTURE}`);
     const end = lines.lastIndexOf('');
@@ -65,6 +66,18 @@ linuxTest('a pager that starts reading late gets the whole output', async (t) =>
   const [direct] = await shownLines(`${LONG_OUTPUT} -q -c 20`, 'cksum');
   t.regex(paged ?? '', /^\d+ \d{6,}$/);
   t.is(paged, direct);
+});
+
+linuxTest("one exchange's output is not queued for a slow pager", async (t) => {
+  const configs = Array.from({ length: 34 }, (_, index) => ({ key: `key${index}`, value: 'v' }));
+  const script = [describeTogether(...Array.from({ length: 3000 }, (_, index) => describe(0, `topic:t${index}`, configs)))];
+  const capture = scratchFile(t, 'a.pcap', captureOf({ script }));
+  const preload = scratchFile(t, 'peak.cjs', "process.on('exit', () => console.log(process.resourceUsage().maxRSS * 1024));");
+  const run = async (rest: string) =>
+    (await shownLines(`NODE_OPTIONS='--require ${preload}' kafka_dissect -q -f tree ${capture}${rest}`, 'sleep 3; wc -c')).map(Number);
+  const [[outputBytes = 0, peak = 0], [, smallPeak = 0]] = [await run(''), await run(' --depth 4')];
+  t.true(outputBytes > 80e6, String(outputBytes));
+  t.true(peak - smallPeak < outputBytes / 2, `${peak} against ${smallPeak}`);
 });
 
 linuxTest('quitting the pager ends the run with exit code 0, without reading to the end', async (t) => {

@@ -295,6 +295,18 @@ inBrowser(`the id of an exchange in the URL, or a search, leads to it${why}`, as
   t.regex(await textOf(page.locator('#exchange')), /DescribeConfigs v\d from terraform-provider.*topic orders/);
 });
 
+inBrowser(`the search finds all config keys, and principals${why}`, async (t) => {
+  for (const [search, args] of [
+    ['DescribeConfigs min.insync.replicas', ['--key', 'min.insync.replicas']],
+    ['User:alice', ['--principal', 'alice', '--api', 'all']],
+  ] as const) {
+    const { page } = await opened(`${incidentPath}#search=${encodeURIComponent(search)}`);
+    const { length } = ((await rowsOf([...args, INCIDENT])) as { status: string }[]).filter(({ status }) => status === 'complete');
+    t.true(length > 20);
+    t.regex(await textOf(page.locator('#found')), new RegExp(`^${length} of `));
+  }
+});
+
 inBrowser(`names stay text, whatever they hold${why}`, async (t) => {
   const name = `${HOSTILE.join('')}\u202e`;
   const [capture, path] = [join(folder, "<b>it's $HOME.pcap"), join(folder, 'hostile.html')];

@@ -1,0 +1,21 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { Queue } from '../../../src/pipeline/kafka/queue.ts';
+
+test('a queue holds what an array would, whichever items are removed', (t) => {
+  const steps = fc.array(fc.option(fc.nat(), { freq: 2 }), { maxLength: 200, size: 'max' });
+  for (const removals of fc.sample(steps, { seed: 1, numRuns: 50 })) {
+    const [queue, array] = [new Queue(-1), [-1]];
+    for (const [item, removal] of removals.entries()) {
+      if (removal === null || array.length < 2) {
+        queue.add(item);
+        array.push(item);
+      } else queue.remove(array.splice(removal % array.length, 1)[0] as number);
+      t.deepEqual([[...queue], queue.oldest, queue.newest, queue.slice(1, 3)], [array, array[0], array.at(-1), array.slice(1, 3)]);
+      t.is(
+        queue.findIndex((each) => each > 5),
+        array.findIndex((each) => each > 5),
+      );
+    }
+  }
+});
