@@ -19,13 +19,14 @@ export class Group {
   }
 }
 
-const groups = derived(() => new Map<string, Group>());
+const groups = derived(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Group>>() }));
 
 /** The group that a message to or from a server named. */
 export function groupAt(cluster: Cluster, id: string, server: Server): Group {
   const clusterId = clusterIdOf(cluster, server);
   const all = groups(cluster);
-  return interned(all, clusterId === null ? `-${id}` : JSON.stringify([id, clusterId]), () => new Group(all.size, id, clusterId));
+  const byId = interned(all.byCluster, clusterId, () => new Map<string, Group>());
+  return interned(byId, id, () => new Group(all.count++, id, clusterId));
 }
 
 /** The group in which the sender of a request reads its topic; null where the capture shows none or several. */

@@ -2,8 +2,10 @@ import { indexed } from '../../base/collections.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { GroupOffset } from '../model/offsets.ts';
 import { byTime, type Point } from '../model/series.ts';
+import type { Server } from '../model/server.ts';
 import { nextRecord } from '../model/skipped-offsets.ts';
 import { type Group, groupAt } from './groups.ts';
+import { interned } from './interned.ts';
 import { type InPartition, logsOf, type PartitionLog, topicAt } from './topics.ts';
 import { isInDoubt, joinCommittedOffsets, merged } from './traffic.ts';
 
@@ -13,7 +15,7 @@ export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group'>>
   /** The traffic of the partition up to the same time; undefined if it had none. */
   readonly log: PartitionLog | undefined;
   /** For an offset as of an earlier time: the same offset at the end of the capture. */
-  readonly atEnd?: CommittedOffset | undefined;
+  readonly atEnd: CommittedOffset | undefined;
 }
 
 type Counts = Pick<Cluster, 'offsets' | 'traffic'>;
@@ -32,12 +34,30 @@ export const offsetsByCommitter = derived((cluster) => indexed(allOffsets(cluste
 
 function resolvedOffsets(cluster: Cluster, { offsets, traffic }: Counts): CommittedOffset[] {
   const logs = logsOf(cluster, traffic);
-  const resolved = Array.from(offsets.all(), (offset): CommittedOffset => {
+  const stored = [...offsets.all()];
+  const resolved = stored.map((offset): CommittedOffset => {
     const topic = topicAt(cluster, offset.topic, offset.server);
     const partition = topic.partition(offset.partition);
-    return { ...offset, group: groupAt(cluster, offset.group, offset.server), topic, partition, log: logs.get(partition) };
+    return {
+      group: groupAt(cluster, offset.group, offset.server),
+      topic,
+      partition,
+      log: logs.get(partition),
+      server: offset.server,
+      committed: offset.committed,
+      committer: offset.committer,
+      member: offset.member,
+      commits: offset.commits,
+      pause: offset.pause,
+      unsettledCommits: offset.unsettledCommits,
+      atEnd: undefined,
+    };
   });
-  return [...merged(resolved, keyOf, joinCommittedOffsets).values()];
+  const coordinators = new Map<Group, Server>();
+  const mayRepeat = resolved.some(
+    ({ group, topic, server }, at) => topic.name !== stored[at]?.topic || interned(coordinators, group, () => server) !== server,
+  );
+  return mayRepeat ? [...merged(resolved, keyOf, joinCommittedOffsets).values()] : resolved;
 }
 
 function keyOf({ group, topic, partition }: CommittedOffset): string {

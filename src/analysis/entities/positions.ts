@@ -4,10 +4,9 @@ import { type Cluster, derived } from '../model/cluster.ts';
 import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
 import type { GroupStart as StoredStart } from '../model/group-starts.ts';
 import { itemsOf } from '../model/small-index.ts';
-import type { PartitionEvent } from '../model/traffic-events.ts';
 import { brokerAt } from './brokers.ts';
 import { type Group, groupOfReader } from './groups.ts';
-import { type InPartition, inPartition, type Partition, type Topic } from './topics.ts';
+import { type InPartition, inPartition, type Partition, type Topic, topicAt } from './topics.ts';
 
 /** A consumer's request for a partition. */
 export interface Reading {
@@ -27,18 +26,39 @@ export type GroupStart = InPartition<StoredStart> & Reading;
 /** The fetch positions of all consumers, in the order of their connections. */
 export const positionsOf = derived((cluster): FetchPosition[] => {
   const stored = cluster.fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf));
-  return stored.map((position) => readingOf(cluster, position));
+  return stored.map((position) => resolvedPosition(cluster, position));
 });
 
+function resolvedPosition(cluster: Cluster, position: StoredPosition): FetchPosition {
+  const topic = topicAt(cluster, position.topic, position.origin.server);
+  return {
+    topic,
+    partition: topic.partition(position.partition),
+    group: groupOfReader(cluster, position),
+    origin: position.origin,
+    since: position.since,
+    behind: position.behind,
+    firstOffset: position.firstOffset,
+    offset: position.offset,
+    deliveredTo: position.deliveredTo,
+    furthest: position.furthest,
+    offsetsAgain: position.offsetsAgain,
+    reread: position.reread,
+    longestReread: position.longestReread,
+    wait: position.wait,
+    longestWait: position.longestWait,
+    reset: position.reset,
+    catchUps: position.catchUps,
+    longestPauseMillis: position.longestPauseMillis,
+    errorCode: position.errorCode,
+  };
+}
+
 export function groupStartsOf(cluster: Cluster): GroupStart[] {
-  return cluster.groupStarts.all().map((start) => readingOf(cluster, start));
+  return cluster.groupStarts.all().map((start) => ({ ...inPartition(cluster, start), group: groupOfReader(cluster, start) }));
 }
 
 /** The connections that fetch from each broker. */
 export function fetchersByBroker(cluster: Cluster) {
   return indexed(cluster.fetchers.all(), ({ latest }) => brokerAt(cluster, latest.origin.server));
-}
-
-function readingOf<Event extends PartitionEvent>(cluster: Cluster, event: Event): InPartition<Event> & Reading {
-  return Object.assign(inPartition(cluster, event), { group: groupOfReader(cluster, event) });
 }

@@ -5,7 +5,7 @@ import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../mod
 import type { PartitionState } from '../model/topics.ts';
 import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/traffic.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
-import { type Broker, brokerWithId, clusterIdOf } from './brokers.ts';
+import { type Broker, brokerWithId, clusterIdOf, hasSeveralClusters } from './brokers.ts';
 import { type Group, groupAt, groupOfReader } from './groups.ts';
 import { interned } from './interned.ts';
 import { joinFlows, joinLogs, merged } from './traffic.ts';
@@ -134,7 +134,7 @@ export function inPartition<Event extends PartitionEvent>(cluster: Cluster, even
 }
 
 /** What one client wrote to one topic, or read from it. */
-export interface Flow extends Readonly<Omit<StoredFlow, 'topic'>> {
+export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'clientSerial'>> {
   readonly topic: Topic;
   /** Null for producers and followers, and where the capture shows no group or several. */
   readonly group: Group | null;
@@ -156,13 +156,40 @@ export const flowsByClient = derived((cluster) => indexed(allFlows(cluster), ({ 
 
 function resolvedFlows(cluster: Cluster, traffic: Cluster['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
-  const resolved = stored.map((flow): Flow => {
-    const { origin, role, topic, shareGroup } = flow;
-    const group =
-      shareGroup !== null ? groupAt(cluster, shareGroup, origin.server) : role === 'consumer' ? groupOfReader(cluster, flow) : null;
-    return { ...flow, topic: topicAt(cluster, topic, origin.server), group };
-  });
-  return [...merged(resolved, keyOfFlow, joinFlows).values()];
+  const resolved = stored.map((flow) => resolvedFlow(cluster, flow));
+  const mayRepeat = hasSeveralClusters(cluster) || stored.some(({ topic }, at) => topic !== resolved[at]?.topic.name);
+  return mayRepeat ? [...merged(resolved, keyOfFlow, joinFlows).values()] : resolved;
+}
+
+/**
+ * There may be 100,000 each of flows, logs, offsets and positions. Their members are listed, because in V8 a copy by spread or
+ * `Object.assign` takes more than twice the memory.
+ */
+function resolvedFlow(cluster: Cluster, flow: StoredFlow): Flow {
+  const { origin, role, shareGroup } = flow;
+  return {
+    topic: topicAt(cluster, flow.topic, origin.server),
+    group: shareGroup !== null ? groupAt(cluster, shareGroup, origin.server) : role === 'consumer' ? groupOfReader(cluster, flow) : null,
+    origin,
+    role,
+    shareGroup,
+    first: flow.first,
+    principal: flow.principal,
+    requests: flow.requests,
+    records: flow.records,
+    bytes: flow.bytes,
+    batches: flow.batches,
+    recordsRefused: flow.recordsRefused,
+    recordsAborted: flow.recordsAborted,
+    transactionsCommitted: flow.transactionsCommitted,
+    transactionsAborted: flow.transactionsAborted,
+    uncounted: flow.uncounted,
+    errors: flow.errors,
+    acks: flow.acks,
+    codecs: flow.codecs,
+    latency: flow.latency,
+    volume: flow.volume,
+  };
 }
 
 function keyOfFlow({ origin, role, topic }: Flow): string {
@@ -176,12 +203,33 @@ export type PartitionLog = InPartition<StoredLog>;
 export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap<Partition, PartitionLog> {
   return interned(knownLogs(cluster), traffic, () => {
     const stored = [...traffic.topics()].flatMap(({ logs }) => itemsOf(logs));
-    const resolved = stored.map((log): PartitionLog => {
-      const topic = topicAt(cluster, log.topic, log.server);
-      return { ...log, topic, partition: topic.partition(log.partition) };
-    });
-    return merged(resolved, ({ partition }) => partition, joinLogs);
+    return merged(
+      stored.map((log) => resolvedLog(cluster, log)),
+      ({ partition }) => partition,
+      joinLogs,
+    );
   });
+}
+
+function resolvedLog(cluster: Cluster, log: StoredLog): PartitionLog {
+  const topic = topicAt(cluster, log.topic, log.server);
+  return {
+    topic,
+    partition: topic.partition(log.partition),
+    server: log.server,
+    producer: log.producer,
+    recordsProduced: log.recordsProduced,
+    recordsRefused: log.recordsRefused,
+    recordsUnconfirmed: log.recordsUnconfirmed,
+    recordsAborted: log.recordsAborted,
+    bytesProduced: log.bytesProduced,
+    bytesConsumed: log.bytesConsumed,
+    bytesReplicated: log.bytesReplicated,
+    logStartOffset: log.logStartOffset,
+    highWatermark: log.highWatermark,
+    lastStableOffset: log.lastStableOffset,
+    skipped: log.skipped,
+  };
 }
 
 const knownLogs = derived(() => new Map<Cluster['traffic'], Map<Partition, PartitionLog>>());

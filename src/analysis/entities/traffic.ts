@@ -111,7 +111,7 @@ export function merged<Item, Key>(
 }
 
 /** The counts of a fact, without what it is about. */
-type Counts<Fact> = Omit<Fact, 'topic' | 'partition' | 'group'>;
+type Counts<Fact> = Omit<Fact, 'topic' | 'partition' | 'group' | 'clientSerial'>;
 
 export function joinFlows<Item extends Counts<Flow>>(one: Item, other: Item): Item {
   const errors = new Map(one.errors);
