@@ -52,7 +52,8 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
   const single = withProfile ? new SingleClientReader(scope) : null;
-  const pass = analysisPass(scope, [contextReader(filter), ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
+  const context = contextReader((client) => tracer.follows(client));
+  const pass = analysisPass(scope, [context, ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
   return {
     ...pass,
     namesTopics: true,

@@ -1,11 +1,11 @@
-import type { Filter } from '../../filters/filter.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
+import type { Client } from '../model/clients.ts';
 import type { Tracer } from '../trace/tracer.ts';
 import { connections } from './connections.ts';
 import { groupMembers } from './groups.ts';
 import { lifeCycles } from './life-cycles.ts';
 import { readProduce } from './produce.ts';
-import type { Reader } from './reader.ts';
+import type { Read, Reader } from './reader.ts';
 import { transactions } from './transactions.ts';
 
 /** Passes exchanges and connection events to the tracer of `trace`. */
@@ -34,17 +34,22 @@ export const transactionsOnly: Reader = {
 };
 
 /**
- * Reads the facts that steps state besides their own exchanges: which connections are Kafka, the members of groups, and the life cycles of
- * the clients whose ids the filter matches. `allReaders` includes all of this.
+ * Reads the facts that steps state besides their own exchanges: which connections are Kafka, and the life cycles and group memberships of
+ * the clients for which `isTraced` is true. `allReaders` includes all of this.
  */
-export function contextReader(filter: Filter | null): Reader {
-  const isWanted = filter?.head.clientId;
+export function contextReader(isTraced: (client: Client) => boolean): Reader {
+  const ifTraced =
+    (read: Read): Read =>
+    (exchange, cluster) => {
+      if (isTraced(exchange.origin.client)) read(exchange, cluster);
+    };
   return {
-    ...groupMembers,
+    ...Object.fromEntries(Object.entries(groupMembers).map(([api, read]) => [api, ifTraced(read as Read)])),
     ...lifeCycles,
     every(exchange, cluster) {
-      if (isWanted?.(exchange.origin.client.id) !== false) lifeCycles.every(exchange, cluster);
+      if (isTraced(exchange.origin.client)) lifeCycles.every(exchange, cluster);
     },
+    // Any client may remove a member.
     LeaveGroup(exchange, cluster) {
       groupMembers.LeaveGroup?.(exchange, cluster);
       lifeCycles.LeaveGroup(exchange);
@@ -59,4 +64,4 @@ export function contextReader(filter: Filter | null): Reader {
   };
 }
 
-export const listeners = contextReader(null);
+export const listeners = contextReader(() => true);

@@ -140,6 +140,12 @@ export class Tracer {
       this.#add(traced.client, closeEntry(connection, kept, traced));
   }
 
+  /** Whether the steps may need a client's life cycle. After the memory limit, what a client does can still change its earlier steps. */
+  follows(client: Client): boolean {
+    const { filter, cluster } = this.scope;
+    return this.stoppedAt === null ? filter?.head.clientId?.(client.id) !== false : cluster.profiles.of(client) !== undefined;
+  }
+
   /** Whether the filter selects this connection as a whole: it tests only who connects and when, and the connection passes. */
   choosesAllOf(connection: KafkaConnection, clientId: string | null): boolean {
     const { filter } = this.scope;
