@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import test from 'ava';
 import { type ProfileRow, type ReadSettings, summary } from '../../../src/index.ts';
 import { pcapFile } from '../../helpers/packets.ts';
@@ -301,6 +303,13 @@ test('a profile claims no missing commit where packets of the coordinator are mi
   const [profile] = (await summary(lossy)).filter((row) => row.type === 'profile');
   t.like(profile?.reads[0], { records: 10, commits: null });
   t.notRegex(profile?.text ?? '', /commit/);
+});
+
+test("a profile doesn't blame the broker for a firewall's reset", async (t) => {
+  const packets = packetsOfPcap(gunzipSync(readFileSync('test/data/network/idle-reset-at-client.pcap.gz')));
+  // Packet 202 begins the client's next connection.
+  const [profile] = (await summary(pcapFile(packets.slice(0, 201)))).filter((row) => row.type === 'profile');
+  t.regex(profile?.text ?? '', /Something in between reset its last connection/);
 });
 
 function packetsOfPcap(file: Uint8Array) {
