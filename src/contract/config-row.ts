@@ -22,7 +22,7 @@ export interface ConfigRecord {
   /** Null in DescribeConfigs v0. */
   readonly sourceName: string | null;
   /**
-   * The broker calls the value a default, and Kafka's own default doesn't contradict that. `--non-default` keeps the rows where this is
+   * The broker calls the value a default, and it isn't known to differ from Kafka's built-in default. `--non-default` keeps the rows where this is
    * false. In DescribeConfigs v0, some brokers call no value a default.
    */
   readonly isDefault: boolean;

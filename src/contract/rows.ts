@@ -355,7 +355,7 @@ export interface SourcedValue extends Redactable {
   readonly source: Integer;
   readonly sourceName: string;
   /**
-   * The broker calls the value a default, and Kafka's own default doesn't contradict that.
+   * The broker calls the value a default, and it isn't known to differ from Kafka's built-in default.
    * @added
    */
   readonly isDefault: boolean;

@@ -36,6 +36,7 @@ export class Logins implements LoginSink {
     return null;
   }
 
+  /** A login that was seen stays valid. Without one, the client can no longer be called anonymous. */
   gap(connection: KafkaConnection): void {
     if (!this.#authentications.has(connection)) connection.principal = null;
   }

@@ -109,7 +109,7 @@ test('a note counts what has no config rows', async (t) => {
   const file = fileOf(t, describe(0, 'topic:a', [], { errorCode: 29 }), describe(1, 'topic:b', [], { response: null }));
   t.regex(
     (await runCli(['--rows', 'config', file])).stderr,
-    /rows are missing for 1 result with an error .* and 1 exchange without a whole response/,
+    /no rows for 1 resource that returned an error .* and the missing parts of 1 exchange/,
   );
 });
 

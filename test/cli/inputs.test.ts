@@ -167,5 +167,5 @@ test('a key log beside a capture is named, but not used', async (t) => {
   const { stdout, stderr } = await runCli([`${name}.pcap`]);
   t.is(stdout, '');
   t.true(stderr.includes(`to use it, add --keylog ${name}.keys`));
-  t.notRegex((await runCli(['captures/kafka4.1-tls1.3.pcap'])).stderr, /lies beside/);
+  t.notRegex((await runCli(['captures/kafka4.1-tls1.3.pcap'])).stderr, /same folder/);
 });

@@ -42,7 +42,7 @@ function from(number: number, text: string): string[] {
     .replace(/\n(Changes seen|The capture has requests|To see one exchange).*/s, '');
   const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*/gm, 'TREES').split('\n');
   return lines
-    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}(client |This request only read)/.test(line))
+    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}(client |This request did not)/.test(line))
     .map((line) => line.trim().replace(/ {2,}/g, ' | '));
 }
 
@@ -53,7 +53,7 @@ const orders = (configs: readonly Config[], more: More = {}) => describe(0, 'top
 const inTurn = (...script: readonly ScriptedExchange[]) => script.map((scripted, at) => ({ ...scripted, at }));
 
 const ONE_LINE_EACH = 'Each config is one line of the tree below; -f tree shows all its fields.';
-const BROKER_DEFAULT = "The broker's default is not Kafka's own. It may be set in server.properties.";
+const BROKER_DEFAULT = "Kafka's built-in default differs from this broker's. Check its server.properties.";
 const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'keys that were asked for are listed with unit and source',
@@ -145,7 +145,7 @@ const secret = (value: string) => orders([{ ...set('x', value), isSensitive: tru
 const clicks = (...configs: Config[]) => describe(0, 'topic:clicks', configs);
 const withSynonym = (value: string) => orders([{ ...set('x', '1'), synonyms: [set('x', '1'), set('log.x', value, FOR_BROKERS)] }]);
 const changed = (row: string, since = 1) => `${row} | set on the topic | (changed since #${since})`;
-const NO_LONGER_REFUSED = 'no longer TOPIC_AUTHORIZATION_FAILED, which this client got in #2';
+const NO_LONGER_REFUSED = 'readable again: in #2 this client got TOPIC_AUTHORIZATION_FAILED';
 const [TWO, REST] = ['topic orders: 2 configs', '1 other config unchanged'];
 
 const sequences: readonly (readonly [title: string, script: ScriptedExchange[], first: number, expected: string[]])[] = [
@@ -203,18 +203,13 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     'a change of an overridden synonym is shown below its config',
     [withSynonym('5'), withSynonym('6')],
     2,
-    ['topic orders: 1 config', 'x | 1 | set on the topic', 'overrides log.x | 5 → 6 | set for all brokers | (changed since #1)'],
+    ['topic orders: 1 config', 'x | 1 | set on the topic', 'not in effect: log.x | 5 → 6 | set for all brokers | (changed since #1)'],
   ],
   [
     'of a long value, the part that changed is shown',
     [orders([set('x', `${'a'.repeat(300)}1b`)]), orders([set('x', `${'a'.repeat(300)}2b`)])],
     2,
-    [
-      'topic orders: 1 config',
-      'x',
-      `…${'a'.repeat(24)}1b → …${'a'.repeat(24)}2b (302 characters; --full shows all)`,
-      'set on the topic | (changed since #1)',
-    ],
+    ['topic orders: 1 config', `x | …${'a'.repeat(26)}1b → …${'a'.repeat(26)}2b | set on the topic`, '(changed since #1)'],
   ],
   [
     'the end of an error is shown beside a change',
@@ -222,6 +217,7 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     3,
     [TWO, changed('x | 1 → 2', 2), REST, 'topic clicks: 1 config', 'x | 1 | set on the topic', NO_LONGER_REFUSED],
   ],
+  ['another spelling of a string is a change', [onlyX(), orders([set('x', '01')])], 2, ['topic orders: 1 config', changed('x | 1 → 01')]],
   ['changed values are escaped', [onlyX(), orders([set('x', '\u001b[2J')])], 2, ['topic orders: 1 config', changed('x | 1 → \\u001b[2J')]],
   [
     'the end of an error is no repeat',
@@ -274,7 +270,7 @@ test.serial('a response that was requested before a change is not a change back'
   const text = await screenOf(t, [{ script: [A, { ...B, at: 2 }, { ...B, at: 4 }] }, late], [], 120);
   t.deepEqual(from(3, text), [
     TWO,
-    'x | 1 | set on the topic | may be out of date: requested before the response of #2, which said 2',
+    'x | 1 | set on the topic | may be out of date: #2 returned 2 while this request was in flight',
     REST,
     '#4 | repeat of #2 at 22:13:24, same response; from "tool"',
   ]);
@@ -286,7 +282,7 @@ test.serial("another host's first error and another server's first response name
   t.regex(host, /#2 .*\n.* at 10\.0\.7\.44:40001 .*\n +topic orders: TOPIC_AUTHORIZATION_FAILED/);
   const other = { client: '10.0.0.9:40001', server: '10.9.0.1:9092', script: [1, 2].map((at) => ({ ...A, at })) };
   t.deepEqual(from(2, await screenOf(t, [{ script: [A] }, other])), [
-    '#2 | another server, 10.9.0.1:9092, gave the same response as in #1 at 22:13:21; asked by "tool"',
+    '#2 | 10.9.0.1:9092 at 22:13:21 gave the same response as another server in #1; asked by "tool"',
     '#3 | repeat of #1 at 22:13:22, same response; from "tool"',
   ]);
 });
@@ -348,7 +344,7 @@ test.serial('the orders incident ends with its changes, and points to timeline',
   );
   t.regex(end, /topic audit-log, topic clicks and 37 more: max\.message\.bytes/);
   t.true(end.includes(`kafka-dissect timeline ${ORDERS}`));
-  t.notRegex(await screenOf(t, [{ script: inTurn(A, B) }]), /kafka-dissect timeline/);
+  t.notRegex(await screenOf(t, [{ script: inTurn(A, B) }]), /requests that write configs/);
 });
 
 test.serial('the closing list shortens a config that changes often', async (t) => {
@@ -360,7 +356,7 @@ test.serial('-f configs folds repeats on a terminal, and shows synonyms', async 
   t.deepEqual(from(1, await screenOf(t, [{ script: inTurn(withSynonym('5'), withSynonym('5')) }], ['-f', 'configs'])), [
     'topic orders: 1 config; * marks 1 dynamic override',
     '* x | 1 | set on the topic',
-    'overrides log.x | 5 | set for all brokers',
+    'not in effect: log.x | 5 | set for all brokers',
     '#2 | repeat of #1 at 22:13:21, same response; from "tool"',
   ]);
 });
@@ -379,7 +375,7 @@ test.serial('a repeated write is not folded, since it may undo another', async (
 });
 
 test.serial('a change does not blame the client that read it', async (t) => {
-  t.regex(await screenOf(t, [{ script: inTurn(A, B) }]), /changed since #1.*only read the new value/s);
+  t.regex(await screenOf(t, [{ script: inTurn(A, B) }]), /changed since #1.*did not make the change/s);
 });
 
 test.serial('a throttled response says so, also where its configs are known', async (t) => {

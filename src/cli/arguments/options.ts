@@ -73,11 +73,11 @@ export const filterOptions = {
   resource: listFilter('TYPE:NAME', "Only these resources: topic:orders, broker:1, group:'app-*', or of any type 'orders*'"),
   topic: listFilter(
     'NAMES',
-    'Only these topics: short for --resource topic:NAME. An exchange in NDJSON stays whole, with its other topics; --rows config has only these',
+    'Only these topics: short for --resource topic:NAME. NDJSON prints each matching exchange whole, including its other topics; --rows config does not',
   ),
   group: listFilter('NAMES', 'Only these consumer groups: short for --resource group:NAME'),
   key: listFilter('KEYS', "Only these config keys: retention.ms, 'retention.*', /\\.ms$/; the others are left out, and counted"),
-  'non-default': flag('Filters', "Only configs that don't have Kafka's default (DescribeConfigs v0 may keep defaults too)"),
+  'non-default': flag('Filters', "Only configs that don't have Kafka's default (with DescribeConfigs v0, some defaults may still appear)"),
   error: {
     ...listFilter('ERRORS', 'Only responses with an error: any, or these: 29, TOPIC_AUTHORIZATION_FAILED, TopicAuthorizationException'),
     requiresArg: false,

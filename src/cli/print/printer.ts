@@ -118,10 +118,10 @@ async function rowPrinter(format: 'ndjson' | 'csv', parsed: PrintArguments, run:
     async finish() {
       const { errors, incomplete } = printer.missing;
       const causes = [
-        errors > 0 && `${many(errors, 'result')} with an error (see --error)`,
-        incomplete > 0 && `${many(incomplete, 'exchange')} without a whole response (see --status partial,unanswered)`,
+        errors > 0 && `${many(errors, 'resource')} that returned an error (see --error)`,
+        incomplete > 0 && `the missing parts of ${many(incomplete, 'exchange')} (see --status partial,unanswered)`,
       ].filter(Boolean);
-      if (causes.length > 0) run.note([`rows are missing for ${causes.join(' and ')}`]);
+      if (causes.length > 0) run.note([`there are no rows for ${causes.join(' and ')}`]);
     },
   };
 }

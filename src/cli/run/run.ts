@@ -78,7 +78,7 @@ export class Run {
     if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
     else run.#closeBriefly(run.#closingNote);
     if (run.#keyLogHint !== undefined)
-      run.note([`a key log lies beside the capture; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
+      run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
     streams.stderr(run.#conclusion);
     return run.#signalCode ?? run.#exitCode;
   }

@@ -7,9 +7,9 @@ import { type ConfigDifference, overriddenSynonyms } from './differences.ts';
 
 /** Characters of a value that are shown without `--full`, about three lines of a narrow terminal. A certificate would fill the screen. */
 const MAX_VALUE_CHARACTERS = 210;
-/** How much of two long values is shown on each side of the part in which they differ. */
-const CONTEXT_CHARACTERS = 24;
-const OVERRIDDEN = '  overrides ';
+/** On each side of the part in which two long values differ, one in this many of the allowed characters is shown too. */
+const CONTEXT_SHARE = 8;
+const OVERRIDDEN = '  not in effect: ';
 
 /** Whether the value is known not to be Kafka's default. */
 export function isOverride({ origin }: ShownValue): boolean {
@@ -19,7 +19,7 @@ export function isOverride({ origin }: ShownValue): boolean {
 export function configRow(config: ShownValue, full: boolean): ConfigRow {
   return {
     key: visibleText(config.key),
-    value: valueText(config, full),
+    value: valueText(config, limitOf(full)),
     source: originText(config),
     change: '',
     isOverride: isOverride(config),
@@ -46,7 +46,7 @@ function below(row: ConfigRow, label: string): ConfigRow {
 /** The row of a config or a synonym that differs from an earlier response. */
 export function differenceRow(difference: ConfigDifference, full: boolean): ConfigRow {
   const { kind, key, isSynonym, before, after, since } = difference;
-  const [oldValue, value] = differingTexts(difference, full);
+  const [oldValue, value] = differingTexts(difference, limitOf(full));
   // A synonym is identified by its source, so one that is gone still has one.
   const shown = after ?? (isSynonym ? before : null);
   const own =
@@ -59,28 +59,29 @@ export function differenceRow(difference: ConfigDifference, full: boolean): Conf
   }
   const old = [oldValue, oldSource].filter(Boolean).join(', ');
   if (kind === 'other-server') return { ...row, change: `differs from #${since.number}, where ${since.server} said ${old}` };
-  return { ...row, change: `may be out of date: requested before the response of #${since.number}, which said ${old}` };
+  return { ...row, change: `may be out of date: #${since.number} returned ${old} while this request was in flight` };
 }
 
-/** The old and the new value. Of long values, the part in which they differ. */
-function differingTexts({ before, after, isSynonym }: ConfigDifference, full: boolean): [old: string, now: string] {
+/** The old and the new value. Of values that are longer than `most` characters, the part in which they differ. */
+export function differingTexts({ before, after, isSynonym }: ConfigDifference, most: number): [old: string, now: string] {
   const [one, other] = [before?.value ?? '', after?.value ?? ''];
-  if (full || one === other || one === '' || other === '' || Math.max(one.length, other.length) <= MAX_VALUE_CHARACTERS) {
-    const text = (config: ShownValue | null) => (config === null ? absentText(isSynonym) : valueText(config, full));
+  if (one === other || one === '' || other === '' || Math.max(one.length, other.length) <= most) {
+    const text = (config: ShownValue | null) => (config === null ? absentText(isSynonym) : valueText(config, most));
     return [text(before), text(after)];
   }
   let [same, sameAtEnd] = [0, 0];
   while (one[same] === other[same]) same++;
   while (same + sameAtEnd < Math.min(one.length, other.length) && one.at(-1 - sameAtEnd) === other.at(-1 - sameAtEnd)) sameAtEnd++;
-  const start = Math.max(0, same - CONTEXT_CHARACTERS);
+  const context = Math.floor(most / CONTEXT_SHARE);
+  const start = Math.max(0, same - context);
   const excerpt = (value: string) => {
-    const end = Math.min(value.length - sameAtEnd + CONTEXT_CHARACTERS, start + MAX_VALUE_CHARACTERS);
+    const end = Math.min(value.length - sameAtEnd + context, start + most);
     return `${start > 0 ? '…' : ''}${visibleText(value.slice(start, end))}${end < value.length ? '…' : ''}`;
   };
-  return [excerpt(one), `${excerpt(other)} ${lengthNote(other)}`];
+  return [excerpt(one), excerpt(other)];
 }
 
-export function absentText(isSynonym: boolean): string {
+function absentText(isSynonym: boolean): string {
   return isSynonym ? '(not set)' : '(not listed)';
 }
 
@@ -91,13 +92,16 @@ export function originText(config: ShownValue): string {
   return source === null ? '' : sourceText(sourceNameOf(config));
 }
 
-export function valueText({ key, value, isSensitive }: ShownValue, full: boolean): string {
-  if (value !== null && !full && value.length > MAX_VALUE_CHARACTERS)
-    return `${visibleText(value.slice(0, MAX_VALUE_CHARACTERS))}… ${lengthNote(value)}`;
+function valueText({ key, value, isSensitive }: ShownValue, most: number): string {
+  if (value !== null && value.length > most) return `${visibleText(value.slice(0, most))}… ${lengthNote(value)}`;
   const meaning = meaningOf(key, value);
   return describedValueText(value, isSensitive) + (meaning && ` (${meaning})`);
 }
 
 function lengthNote({ length }: string): string {
   return nonBreaking(`(${countText(length)} characters; --full shows all)`);
+}
+
+function limitOf(full: boolean): number {
+  return full ? Number.POSITIVE_INFINITY : MAX_VALUE_CHARACTERS;
 }

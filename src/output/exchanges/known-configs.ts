@@ -13,7 +13,7 @@ interface Period {
 }
 
 interface KnownConfig extends Period {
-  /** Null if responses with all keys didn't list it. */
+  /** Null if the key is known to be absent: a response to a request for all keys lacked it. */
   readonly config: ShownConfig | null;
 }
 
@@ -22,7 +22,7 @@ interface KnownResource {
   /** The configs in the first response with all keys. Most topics have the same ones, and then share this map. */
   all: (Period & { readonly configs: ReadonlyMap<string, ShownConfig> }) | null;
   /** The keys that changed since then, or that were asked for by name. They take precedence over `all`. */
-  readonly single: Map<string, KnownConfig>;
+  readonly byKey: Map<string, KnownConfig>;
 }
 
 /** One resource in one response. */
@@ -48,8 +48,9 @@ export class KnownConfigs {
   }
 
   /**
-   * Compares with the same server's last values, or else with another server's. A difference counts if the old or the new config matches the
-   * filter. `hasUnknown` says that some matching config, or its synonyms, had nothing to be compared with.
+   * Compares each config with the same server's last value and, if that is equal or unknown, with the last value from any server.
+   * A difference counts if the old or the new config matches the filter. `hasUnknown` says that some matching config, or its synonyms, had
+   * nothing to be compared with.
    */
   compare(description: Description): { readonly differences: ConfigDifference[]; readonly hasUnknown: boolean } {
     const { resource, seen } = description;
@@ -79,7 +80,7 @@ export class KnownConfigs {
       [this.#latest, description.resource.title],
     ] as const;
     for (const [store, name] of stores) {
-      const known = store.get(name) ?? (this.#limit.reserve(name) ? { all: null, single: new Map() } : null);
+      const known = store.get(name) ?? (this.#limit.reserve(name) ? { all: null, byKey: new Map() } : null);
       if (known !== null && this.#update(known, description)) store.set(name, known);
       else store.delete(name);
     }
@@ -96,15 +97,15 @@ export class KnownConfigs {
       const old = knownIn(known, key);
       const isChanged = old !== null && isDifferent(old.config, config);
       const isNew = old === null || isChanged || (config !== null && old.config !== null && hasMoreDetail(config, old.config));
-      if (!isNew && hasAllKeys && !known.single.has(key)) continue;
-      if (!known.single.has(key) && !this.#limit.reserve('')) return false;
+      if (!isNew && hasAllKeys && !known.byKey.has(key)) continue;
+      if (!known.byKey.has(key) && !this.#limit.reserve('')) return false;
       // A response that may be older than the known value doesn't replace it.
-      if (isChanged && overlaps(old.first, seen)) known.single.set(key, old);
-      else if (!isNew) known.single.set(key, { ...old, last: seen });
+      if (isChanged && overlaps(old.first, seen)) known.byKey.set(key, old);
+      else if (!isNew) known.byKey.set(key, { ...old, last: seen });
       else {
         const shared = config && this.#shared(config)?.config;
         if (shared === undefined) return false;
-        known.single.set(key, { config: shared, first: seen, last: seen });
+        known.byKey.set(key, { config: shared, first: seen, last: seen });
       }
     }
     if (hasAllKeys && known.all !== null) known.all.last = seen;
@@ -139,14 +140,14 @@ function statesIn(
   const states = new Map<string, ShownConfig | null>();
   for (const config of resource.configs) states.set(config.key, config);
   if (!hasAllKeys) return states;
-  for (const keys of known.flatMap((each) => [each?.all?.configs.keys() ?? [], each?.single.keys() ?? []]))
+  for (const keys of known.flatMap((each) => [each?.all?.configs.keys() ?? [], each?.byKey.keys() ?? []]))
     for (const key of keys) if (!states.has(key)) states.set(key, null);
   return states;
 }
 
 function knownIn(resource: KnownResource | undefined, key: string): KnownConfig | null {
-  const { single, all } = resource ?? {};
-  return single?.get(key) ?? (all ? { config: all.configs.get(key) ?? null, first: all.first, last: all.last } : null);
+  const { byKey, all } = resource ?? {};
+  return byKey?.get(key) ?? (all ? { config: all.configs.get(key) ?? null, first: all.first, last: all.last } : null);
 }
 
 function isDifferent(before: ShownConfig | null, after: ShownConfig | null): boolean {

@@ -73,8 +73,8 @@ export class RepeatRun {
     const [server, original] = [this.newServer, `#${this.#original}`];
     if (server === null)
       return this.#count === 1 ? `repeat of ${original}${time}, same response` : `${many(this.#count, 'repeat')}${time}, same responses`;
-    if (this.#count === 1) return `another server, ${server}, gave the same response as in ${original}${time}`;
-    return `another server, ${server}, gave the same ${many(this.#count, 'response')}${time}`;
+    if (this.#count === 1) return `${server}${time} gave the same response as another server in ${original}`;
+    return `${many(this.#count, 'response')} from ${server}${time}, the same as another server's`;
   }
 
   /** Alternative texts for the list of clients, longest first. */

@@ -14,7 +14,7 @@ import type { ConfigDifference } from './differences.ts';
 import { type Description, KnownConfigs } from './known-configs.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 
-/** Read-only APIs, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
+/** APIs that read or poll, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
 const READ_ONLY_APIS = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
 
 /** The last error that a client got for a resource. */
@@ -90,19 +90,19 @@ export class Repeats {
     const requestKey = `${apiKey} ${apiVersion} ${bodyDigest(request)}`;
     const current = { digest: bodyDigest(response), hasError: firstError(response) !== NO_ENTRY };
     const sameRequest = this.#getOrRecordFirst(requestKey, number);
-    const sameAs = this.#getOrRecordFirst(requestKey + current.digest, number);
+    const sameResponse = this.#getOrRecordFirst(requestKey + current.digest, number);
     const toAnyone = this.#swapLastResponse(`${requestKey} ${connection.server}`, current);
     const toClient = this.#swapLastResponse(`${requestKey} ${partiesOf(decoded)}`, current);
-    const isNews = !this.#areKnownDisagreements(news.differences, decoded) || hasNewError || news.endedErrors.size > 0;
-    // A client's own errors always count, but a success needs no repeating for each client.
+    const isNews = !this.#recordDisagreements(news.differences, decoded) || hasNewError || news.endedErrors.size > 0;
     const isNewServer = toAnyone === null && !this.#limit.isReached;
+    // A response without errors is a repeat even if only another client got it before.
     const isSharedSuccess = !current.hasError && !toClient?.hasError && (isNewServer || toAnyone?.digest === current.digest);
     const isRepeat = !isNews && !hasUnknown && (toClient?.digest === current.digest || isSharedSuccess);
-    if (sameAs !== null && isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
-      return { ...news, kind: 'repeat', firstNumber: sameAs, hasError: current.hasError, isNewServer };
+    if (sameResponse !== null && isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
+      return { ...news, kind: 'repeat', firstNumber: sameResponse, hasError: current.hasError, isNewServer };
     if (sameRequest !== null && !hasUnknown && news.differences.length > 0) return { ...news, kind: 'changed' };
     // For DescribeConfigs the config table shows the new values. For other APIs only the tree does, so a new response needs its tree.
-    if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameAs !== null))
+    if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameResponse !== null))
       return { ...news, kind: 'same-request', firstNumber: sameRequest };
     const sameKeysAs = hasManyConfigs(response, decoded.leftOut?.response)
       ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number)
@@ -155,17 +155,18 @@ export class Repeats {
 
   #swapError(key: string, { error, errorMessage }: ShownResource, number: number): ResourceError | null {
     const last = this.#errors.get(key) ?? null;
-    const isCounted = last !== null && last.errorMessage === errorMessage;
-    if (error !== null && (isCounted || this.#limit.reserve(key + errorMessage))) this.#errors.set(key, { number, error, errorMessage });
+    const hasRoom = last !== null && last.errorMessage === errorMessage;
+    if (error !== null && (hasRoom || this.#limit.reserve(key + errorMessage))) this.#errors.set(key, { number, error, errorMessage });
     else this.#errors.delete(key);
     return last;
   }
 
   /**
-   * Whether all differences are disagreements between servers that were shown before. If a client polls two disagreeing brokers
+   * Records the disagreements between servers, and returns whether all differences are such ones and were shown before.
+   * If a client polls two disagreeing brokers
    * alternately, every response differs from the previous one, which is worth showing only once. True if there are no differences.
    */
-  #areKnownDisagreements(differences: readonly ConfigDifference[], { exchange, number }: DecodedExchange): boolean {
+  #recordDisagreements(differences: readonly ConfigDifference[], { exchange, number }: DecodedExchange): boolean {
     const { server } = exchange.connection;
     const isKnown = ({ kind, resource, before, after, since }: ConfigDifference) =>
       kind === 'other-server' && this.#getOrRecordFirst(JSON.stringify([resource, since.server, before, server, after]), number) !== null;

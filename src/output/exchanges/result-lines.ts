@@ -18,7 +18,7 @@ import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
 
 /** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
 const FEW_CONFIGS = 10;
-const BROKER_DEFAULT_NOTE = "The broker's default is not Kafka's own. It may be set in server.properties.";
+const BROKER_DEFAULT_NOTE = "Kafka's built-in default differs from this broker's. Check its server.properties.";
 const VERSION_0_NOTE = 'DescribeConfigs v0 does not say where a value was set.';
 const NO_SCHEMA = 'not decoded: no schema for this version';
 
@@ -109,7 +109,7 @@ function resourceLines(facts: ResourceFacts, listing: Listing, view: View): stri
     note(unlisted.length > 0 && listing !== 'differences' && unlistedText(unlisted, rows, isWhole(resource))),
     note(!isWhole(resource) && missingText(resource, absence), theme.bad),
     note(isWhole(resource) && listing !== 'differences' && absentKeysText(keys ?? [], resource.configs), theme.code),
-    note(endedError && `no longer ${endedError.error}, which this client got in #${endedError.number}`, theme.code),
+    note(endedError && `readable again: in #${endedError.number} this client got ${endedError.error}`, theme.code),
     note(configs.some(({ source, origin }) => source === null && origin === 'unknown') && VERSION_0_NOTE),
     note(listing !== 'differences' && configs.some(({ origin }) => origin === 'broker-default') && BROKER_DEFAULT_NOTE),
   ];

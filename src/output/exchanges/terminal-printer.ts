@@ -14,7 +14,7 @@ import { SeenChanges } from './seen-changes.ts';
 import { INDENT, textLines } from './view.ts';
 
 const FOLDED_CONFIGS_NOTE = 'Each config is one line of the tree below; -f tree shows all its fields.';
-const READER_NOTE = 'This request only read the new value. To see who set it, use timeline.';
+const READER_NOTE = 'This request did not make the change. To see who did, run kafka-dissect timeline.';
 const LIVE_REPEATS_NOTE = 'Further repeats are counted until something changes.';
 const LIMIT_NOTE =
   'The memory limit for comparing responses is reached. From here on, some changes may not be marked; timeline finds them.';

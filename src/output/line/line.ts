@@ -107,10 +107,14 @@ export class LinePrinter {
     const answer = fitting(answerChoices, answerRoom);
     if (columnsOf(answer) <= answerRoom) return `${paint(type, asked)} ${paint(style, padded(answer, answerRoom))} ${latency}${serverLine}`;
 
-    const request = fitting(askedChoices, both);
-    const [first = ''] = wrapText(request, both);
-    const rest = request.slice(first.length).trimStart();
     const response = fitting(answerChoices, room);
+    const splits = askedChoices.map((text) => {
+      const [first = ''] = wrapText(text, both);
+      return { first, rest: text.slice(first.length).trimStart() };
+    });
+    // The request keeps its details if they take no further line.
+    const { first = '', rest = '' } =
+      splits.find((each) => each.rest === '' || columnsOf(`${each.rest} ${response}`) <= room) ?? splits.at(-1) ?? {};
     const continued =
       rest !== '' && columnsOf(`${rest} ${response}`) <= room
         ? `${below(rest, type)} ${paint(style, response)}`

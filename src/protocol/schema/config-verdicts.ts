@@ -1,7 +1,7 @@
 // Decides whether a config has its default value, and whether it changed. The terminal view, `--non-default`, `--rows config`, `timeline`
 // and `diff` all ask here.
 
-import { configKey } from './config-keys.ts';
+import { configKey, configKeys } from './config-keys.ts';
 import { BROKER_LOGGER, configSources, DEFAULT_CONFIG, STATIC_BROKER_CONFIG } from './enums.ts';
 
 /** A value as a broker reported it. */
@@ -36,7 +36,7 @@ export function originOf(resourceType: number, { key, value, source, isDefault =
   return configSources.get(source ?? 0)?.startsWith('DYNAMIC_') ? 'dynamic' : 'unknown';
 }
 
-/** Whether the broker calls the value a default, and Kafka's own default doesn't contradict that. */
+/** Whether the broker calls the value a default, and it isn't known to differ from Kafka's built-in default. */
 export function isDefaultConfig(resourceType: number, config: ReportedConfig): boolean {
   return originOf(resourceType, config) === 'default';
 }
@@ -49,9 +49,14 @@ function differsFromKafka(resourceType: number, name: string, value: string | nu
 }
 
 /** Whether two reports of a config differ in value or source. A source that only one of them gives is no difference. */
-export function hasChanged(before: ReportedValue, after: ReportedValue): boolean {
+export function hasChanged(before: ReportedValue, after: ReportedConfig): boolean {
   if (before.source !== null && after.source !== null && before.source !== after.source) return true;
-  return before.value !== after.value && !isSameValue(before.value, after.value);
+  if (before.value === after.value) return false;
+  // In a string, and in a key whose type we don't know, another spelling may be another value.
+  const isParsed = configKeys()
+    .get(after.key)
+    ?.every(({ type }) => type !== 'STRING' && type !== 'PASSWORD');
+  return !(isParsed && isSameValue(before.value, after.value));
 }
 
 /** The items of a config of type LIST. */
