@@ -17,8 +17,13 @@ export class Median {
     if (!(millis >= 0)) return;
     const data = this.#data;
     const index = Math.round(Math.log2(Math.max(millis, SHORTEST_MILLIS)) * BUCKETS_PER_DOUBLING);
-    let at = 0;
-    while (at < data.length && (data[at] as number) < index) at += 3;
+    let low = 0;
+    for (let high = this.bucketCount; low < high; ) {
+      const middle = (low + high) >> 1;
+      if ((data[3 * middle] as number) < index) low = middle + 1;
+      else high = middle;
+    }
+    const at = 3 * low;
     if (at === data.length || data[at] !== index) data.splice(at, 0, index, 0, 0);
     (data[at + 1] as number)++;
     (data[at + 2] as number) += millis;

@@ -16,6 +16,7 @@ import type { Call, Closing, ConnectionName, KafkaConnection } from '../../pipel
 import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { hasSeveralClusters } from '../entities/brokers.ts';
+import { interned } from '../entities/interned.ts';
 import { isAfter } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
@@ -56,6 +57,8 @@ class TracedConnection extends ConnectionHistory {
 const CLIENT_BYTES = 2000;
 const ALERT_BYTES = 400;
 const STREAM_BYTES = 16;
+
+const newPauseDetector = () => new PauseDetector();
 
 /**
  * Turns exchanges, connects and closes into each client's steps. It also gets those that the filter rejects, so that a filter only hides
@@ -249,8 +252,7 @@ export class Tracer {
       if (before !== now && before !== undefined) return 'changed';
     }
     if (transfer === null && !heartbeatApis.has(apiKey)) return null;
-    if (!pauseDetectors.has(apiKey)) pauseDetectors.set(apiKey, new PauseDetector());
-    const pauseMillis = pauseDetectors.get(apiKey)?.pauseBefore(entry.first, entry.last) ?? 0;
+    const pauseMillis = interned(pauseDetectors, apiKey, newPauseDetector).pauseBefore(entry.first, entry.last);
     if (followsGap) return null;
     if (pauseMillis > 0) return pauseMillis;
     const run = description === null && entry.mergeRule === mergeRules.run ? merger.latest(entry) : undefined;
