@@ -4,7 +4,7 @@ import { resourceText, resourceTypeName } from '../contract/resource-text.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { asksForAll, configAt, keysAsked, synonymsAt } from '../protocol/decode/configs.ts';
 import { redactedText, textAt } from '../protocol/decode/content.ts';
-import type { Decoded } from '../protocol/decode/decoded.ts';
+import { type Decoded, Word } from '../protocol/decode/decoded.ts';
 import { type Resource, resourceEntries } from '../protocol/decode/resources.ts';
 import { auxAt, childEntries, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
 import { type ConfigOrigin, originOf, type ReportedConfig } from '../protocol/schema/config-verdicts.ts';
@@ -20,7 +20,9 @@ export interface ShownResource extends Resource {
   readonly errorMessage: string | null;
   /** How many configs the response has for it; null if decoding stopped before that number. */
   readonly configCount: number | null;
-  /** The configs that were decoded, also those that don't match the filter. */
+  /** The bytes of the result in the response; null if the response is cut short or malformed. */
+  readonly bytes: Uint8Array | null;
+  /** The configs that were decoded, also those that don't match the filter. They are read at the first access. */
   readonly configs: readonly ShownConfig[];
 }
 
@@ -49,6 +51,8 @@ export function* shownResources(decoded: Described, showSecrets: boolean): Gener
     if (otherResources?.response?.has(index)) continue;
     const errorCode = auxAt(response, memberEntry(response, index, 'errorCode'));
     const list = memberEntry(response, index, 'configs');
+    const [start = 0, end = 0] = [Word.start, Word.end].map((word) => response.origin + (response.tape[index + word] ?? 0));
+    let configs: ShownConfig[] | null = null;
     yield {
       type,
       name,
@@ -56,7 +60,11 @@ export function* shownResources(decoded: Described, showSecrets: boolean): Gener
       error: errorCode === 0 ? null : codeName(errorNames, errorCode),
       errorMessage: textAt(response, memberEntry(response, index, 'errorMessage')),
       configCount: list === NO_ENTRY ? null : Math.max(0, auxAt(response, list)),
-      configs: configsOf(decoded, response, type, list, showSecrets),
+      bytes: response.error === null ? response.bytes.subarray(start, end) : null,
+      get configs() {
+        configs ??= configsOf(decoded, response, type, list, showSecrets);
+        return configs;
+      },
     };
   }
 }
@@ -87,8 +95,8 @@ function configsOf(
 }
 
 /** Whether all configs of the resource were decoded. */
-export function isWhole({ configs, configCount }: ShownResource): boolean {
-  return configs.length === configCount;
+export function isWhole(resource: ShownResource): boolean {
+  return resource.bytes !== null || resource.configs.length === resource.configCount;
 }
 
 /** The name of a value's source; null in version 0. */

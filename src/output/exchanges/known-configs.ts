@@ -1,3 +1,4 @@
+import { sha256 } from '../../base/platform/digest.ts';
 import { nanosBetween } from '../../pipeline/capture/packet.ts';
 import type { ShownConfig, ShownResource } from '../shown-configs.ts';
 import { type ConfigDifference, differ, type ResponseRef, synonymDifferences } from './differences.ts';
@@ -5,6 +6,9 @@ import type { MemoryLimit } from './memory-limit.ts';
 
 /** The memory of one key in a `Map`, measured on Node 20. */
 const KEY_BYTES = 48;
+
+/** A config with a longer text is looked up by its digest, so that the text is not stored twice. */
+const LONGEST_KEY = 512;
 
 /** The first and the last response that showed something. */
 interface Period {
@@ -23,6 +27,8 @@ interface KnownResource {
   all: (Period & { readonly configs: ReadonlyMap<string, ShownConfig> }) | null;
   /** The keys that changed since then, or that were asked for by name. They take precedence over `all`. */
   readonly byKey: Map<string, KnownConfig>;
+  /** The digest of a description that these values are known to equal. Most responses repeat it, and then need not be read. */
+  digest: string | null;
 }
 
 /** One resource in one response. */
@@ -30,6 +36,8 @@ export interface Description {
   readonly resource: ShownResource;
   /** The request asked for all keys, and all were decoded. Only then does a missing key mean something. */
   readonly hasAllKeys: boolean;
+  /** Of the resource's bytes; null unless it has all keys and the response is complete. */
+  readonly digest: string | null;
   readonly seen: ResponseRef;
 }
 
@@ -57,6 +65,7 @@ export class KnownConfigs {
     const [own, latest] = [this.#byServer.get(ownKey(description)), this.#latest.get(resource.title)];
     const differences: ConfigDifference[] = [];
     let hasUnknown = false;
+    if (isKnownToEqual(own, description) && isKnownToEqual(latest, description)) return { differences, hasUnknown };
     for (const [key, after] of statesIn(description, own, latest)) {
       const known = [knownIn(own, key), knownIn(latest, key)].filter((each) => each !== null);
       if (after?.isChosen && !known.some(({ config }) => config === null || !hasMoreDetail(after, config))) hasUnknown = true;
@@ -80,7 +89,7 @@ export class KnownConfigs {
       [this.#latest, description.resource.title],
     ] as const;
     for (const [store, name] of stores) {
-      const known = store.get(name) ?? (this.#limit.reserve(name) ? { all: null, byKey: new Map() } : null);
+      const known = store.get(name) ?? (this.#limit.reserve(name) ? { all: null, byKey: new Map(), digest: null } : null);
       if (known !== null && this.#update(known, description)) store.set(name, known);
       else store.delete(name);
     }
@@ -88,6 +97,11 @@ export class KnownConfigs {
 
   #update(known: KnownResource, description: Description): boolean {
     const { resource, hasAllKeys, seen } = description;
+    if (isKnownToEqual(known, description)) {
+      for (const period of [known.all, ...known.byKey.values()]) if (period !== null) period.last = seen;
+      return true;
+    }
+    known.digest = description.digest;
     if (hasAllKeys && known.all === null) {
       const configs = this.#sharedList(resource.configs);
       if (configs === null) return false;
@@ -100,8 +114,9 @@ export class KnownConfigs {
       if (!isNew && hasAllKeys && !known.byKey.has(key)) continue;
       if (!known.byKey.has(key) && !this.#limit.reserve('')) return false;
       // A response that may be older than the known value doesn't replace it.
-      if (isChanged && overlaps(old.first, seen)) known.byKey.set(key, old);
-      else if (!isNew) known.byKey.set(key, { ...old, last: seen });
+      if (old !== null) known.byKey.set(key, old);
+      if (isChanged && overlaps(old.first, seen)) known.digest = null;
+      else if (!isNew) old.last = seen;
       else {
         const shared = config && this.#shared(config)?.config;
         if (shared === undefined) return false;
@@ -114,8 +129,9 @@ export class KnownConfigs {
 
   #shared(config: ShownConfig): { readonly id: number; readonly config: ShownConfig } | undefined {
     const text = JSON.stringify(config);
-    if (!this.#configs.has(text) && this.#limit.reserve(text, text.length)) this.#configs.set(text, { id: this.#configs.size, config });
-    return this.#configs.get(text);
+    const key = text.length > LONGEST_KEY ? sha256(Buffer.from(text)) : text;
+    if (!this.#configs.has(key) && this.#limit.reserve(text, 2 * key.length)) this.#configs.set(key, { id: this.#configs.size, config });
+    return this.#configs.get(key);
   }
 
   #sharedList(configs: readonly ShownConfig[]): ReadonlyMap<string, ShownConfig> | null {
@@ -126,6 +142,10 @@ export class KnownConfigs {
       this.#lists.set(ids, new Map(shared.map(({ config }) => [config.key, config])));
     return this.#lists.get(ids) ?? null;
   }
+}
+
+function isKnownToEqual(known: KnownResource | undefined, { digest }: Description): boolean {
+  return digest !== null && known?.digest === digest;
 }
 
 function ownKey({ resource, seen }: Description): string {

@@ -137,8 +137,10 @@ export class Repeats {
     const { server, stream } = connection;
     const seen = { number: decoded.number, server, stream, askedAt: request.first, answeredAt: response.first };
     const asked = askedKeys(decoded);
-    for (const resource of shownResources(decoded, this.#showSecrets))
-      yield { resource, seen, hasAllKeys: asked.get(resource.title) === null && isWhole(resource) };
+    for (const resource of shownResources(decoded, this.#showSecrets)) {
+      const hasAllKeys = asked.get(resource.title) === null && isWhole(resource);
+      yield { resource, seen, hasAllKeys, digest: hasAllKeys && resource.bytes !== null ? sha256(resource.bytes) : null };
+    }
   }
 
   #getOrRecordFirst(key: string, number: number): number | null {

@@ -1,4 +1,6 @@
 import { resourceText } from '../../contract/resource-text.ts';
+import type { ResourceMembers } from '../../contract/rows.ts';
+import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 
 /** Who sent something, as far as it is known. */
 export interface Sender {
@@ -11,7 +13,7 @@ export interface Sender {
 /** For table cells: `terraform (User:ops)`. The anonymous principal is omitted, and the address replaces a missing client id. */
 export function senderText({ principal, clientId, client }: Sender): string {
   const id = clientId || client;
-  return principal === 'User:ANONYMOUS' ? id : `${id} (${principal ?? 'user unknown'})`;
+  return principal === ANONYMOUS ? id : `${id} (${principal ?? 'user unknown'})`;
 }
 
 /** For sentences, worded as in findings: `client terraform (User:ops)`. */
@@ -19,18 +21,31 @@ export function actorText(sender: Sender): string {
   return `client ${senderText(sender)}`;
 }
 
-/** `topic orders, topic audit-log and 37 more`. Texts for which `isKept` is true are always named. */
-export function listText(texts: readonly string[], isKept: (text: string) => boolean = () => false): string {
-  const named = texts.filter((text, index) => index < 2 || isKept(text));
+/** `topic orders, topic audit-log and 37 more`. Texts at whose index `isKept` is true are always named. */
+export function listText(texts: readonly string[], isKept: (index: number) => boolean = () => false): string {
+  const named = texts.filter((_, index) => index < 2 || isKept(index));
   const more = texts.length - named.length;
   return more < 2 ? texts.join(', ') : `${named.join(', ')} and ${more} more`;
 }
 
-/** Formats a list of resource names. A name may end in ` on broker …` or ` of cluster …`. */
-export type ResourceLister = (names: readonly string[]) => string;
+/** A resource in a list. `where` follows its name: ` on broker 2`, ` of cluster x`, or nothing. */
+export interface ListedResource extends Pick<ResourceMembers, 'resourceTypeName' | 'resourceName'> {
+  readonly where: string;
+}
+
+export function listedText({ resourceTypeName, resourceName, where }: ListedResource): string {
+  return resourceText(resourceTypeName, resourceName) + where;
+}
+
+export function listedResource({ resourceTypeName, resourceName }: Omit<ListedResource, 'where'>, where: string): ListedResource {
+  return { resourceTypeName, resourceName, where };
+}
+
+export type ResourceLister = (resources: readonly ListedResource[]) => string;
 
 /** A lister that always names these topics. */
 export function listerKeeping(topics: readonly string[]): ResourceLister {
-  const kept = new Set(topics.map((topic) => resourceText('TOPIC', topic)));
-  return (names) => listText(names, (name) => kept.has(name.replace(/ (on broker|of cluster) .*/s, '')));
+  const kept = new Set(topics);
+  const isKept = (resource?: ListedResource) => resource?.resourceTypeName === 'TOPIC' && kept.has(resource.resourceName);
+  return (resources) => listText(resources.map(listedText), (index) => isKept(resources[index]));
 }

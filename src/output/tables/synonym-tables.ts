@@ -1,9 +1,8 @@
 import { BROKER_DEFAULT, meaningOf, sourceText, visibleText } from '../../base/text/config-values.ts';
-import { resourceText } from '../../contract/resource-text.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
 import type { Cells } from './cells.ts';
-import type { ResourceLister } from './row-words.ts';
+import { type ListedResource, listedResource, type ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
 
 /** The most distinct synonym chains that are shown. */
@@ -11,7 +10,7 @@ const MAX_CHAINS = 20;
 
 /** Collects `synonyms` rows, for one table of all resources that have the same chain. */
 export class SynonymChains {
-  readonly #chains = new Map<string, { readonly row: SynonymRow; readonly names: string[] }>();
+  readonly #chains = new Map<string, { readonly row: SynonymRow; readonly names: ListedResource[] }>();
   #leftOut = 0;
 
   add(row: SynonymRow): void {
@@ -19,7 +18,7 @@ export class SynonymChains {
     const id = JSON.stringify([key, synonyms]);
     if (!this.#chains.has(id) && this.#chains.size < MAX_CHAINS) this.#chains.set(id, { row, names: [] });
     const where = (broker ? ` on broker ${broker}` : '') + (clusterId ? ` of cluster ${clusterId}` : '');
-    if (!this.#chains.get(id)?.names.push(resourceText(row.resourceTypeName, row.resourceName) + where)) this.#leftOut++;
+    if (!this.#chains.get(id)?.names.push(listedResource(row, where))) this.#leftOut++;
   }
 
   tables(list: ResourceLister, cells: Cells): Table[] {

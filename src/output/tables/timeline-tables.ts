@@ -10,7 +10,7 @@ import { misplacedText } from '../../protocol/schema/config-keys.ts';
 import { accessTable } from './access-tables.ts';
 import type { Cells } from './cells.ts';
 import { type ConfigHistory, configHistories, foldedRows, isInitial } from './config-history.ts';
-import { actorText, listerKeeping, listText } from './row-words.ts';
+import { actorText, listedResource, listedText, listerKeeping, listText } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
@@ -50,9 +50,8 @@ export function* showTimeline(
   if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
   const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
-  const nameOf = ({ resourceTypeName, resourceName, clusterId }: HistoryRow) =>
-    resourceText(resourceTypeName, resourceName) + (hasClusters && clusterId ? ` of cluster ${clusterId}` : '');
-  const namesOf: NamesOf = (some) => list(unique(some, nameOf));
+  const listed = (row: HistoryRow) => listedResource(row, hasClusters && row.clusterId ? ` of cluster ${row.clusterId}` : '');
+  const namesOf: NamesOf = (some) => list(grouped(some.map(listed), listedText).map(([first]) => first));
   if (printer.width === null) {
     for (let at = 0; at < lines.length; at += PART_ROWS)
       yield printer.print(lineTable(title, lines.slice(at, at + PART_ROWS), namesOf, cells));

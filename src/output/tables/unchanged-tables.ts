@@ -3,7 +3,7 @@ import { describedValueText, meaningOf, sourceText } from '../../base/text/confi
 import { resourceText } from '../../contract/resource-text.ts';
 import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
-import { listText, type ResourceLister } from './row-words.ts';
+import { type ListedResource, listedResource, listedText, listText, type ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
 
 /** A pipe normally gets one line per resource. Beyond this many rows, resources with the same value share a line, as on a terminal. */
@@ -11,21 +11,21 @@ const MAX_SINGLE_LINES = 20_000;
 
 interface Line {
   readonly row: ValueRow;
-  readonly names: string[];
+  readonly names: ListedResource[];
 }
 
 /** Collects `value` rows for the tables of configs without a change. Of rows that differ only in resource and time, it keeps the first. */
 export class UnchangedConfigs {
   readonly #distinct = new Map<string, ValueRow>();
-  readonly #resources = new Map<string, ValueRow[]>();
+  readonly #resources = new Map<string, { readonly resource: ListedResource; readonly rows: ValueRow[] }>();
   #count = 0;
 
   add(row: ValueRow): void {
     const id = `${row.broker} ${row.clusterId} ${contentOf(row)}`;
     if (!this.#distinct.has(id)) this.#distinct.set(id, row);
     const name = resourceText(row.resourceTypeName, row.resourceName);
-    if (!this.#resources.has(name)) this.#resources.set(name, []);
-    this.#resources.get(name)?.push(this.#distinct.get(id) as ValueRow);
+    if (!this.#resources.has(name)) this.#resources.set(name, { resource: listedResource(row, ''), rows: [] });
+    this.#resources.get(name)?.rows.push(this.#distinct.get(id) as ValueRow);
     this.#count++;
   }
 
@@ -37,13 +37,9 @@ export class UnchangedConfigs {
     const isDefault = ([{ row }]: readonly [Line, ...Line[]]) => Number(row.isDefault);
     const bySource = grouped(lines, ({ row }) => [row.source, row.isDefault]).sort((one, other) => isDefault(one) - isDefault(other));
     return bySource.map((group) => {
-      const [
-        {
-          row: first,
-          names: [only = ''],
-        },
-      ] = group;
-      const isOfOne = !isPipe && group.every(({ names }) => names.length === 1 && names[0] === only);
+      const [{ row: first, names: firstNames }] = group;
+      const only = firstNames[0] ? listedText(firstNames[0]) : '';
+      const isOfOne = !isPipe && group.every(({ names }) => names.length === 1 && names.map(listedText)[0] === only);
       const isNumber = group.every(({ row }) => /^-?\d+$/.test(row.value ?? '0'));
       return {
         title: `Unchanged: ${sourceText(first.sourceName, first.isDefault)}`,
@@ -66,7 +62,7 @@ export class UnchangedConfigs {
     for (const group of grouped(changes, ({ resourceTypeName, resourceName, key }) => [resourceTypeName, resourceName, key]))
       changed.set(`${resourceText(group[0].resourceTypeName, group[0].resourceName)} ${group[0].key}`, group);
     const lines = new Map<string, Line>();
-    for (const [name, rows] of this.#resources) {
+    for (const [name, { resource, rows }] of this.#resources) {
       for (const ofKey of grouped(new Set(rows), ({ key }) => key)) {
         const steps = changed.get(`${name} ${ofKey[0].key}`) ?? [];
         const isChanged = (row: ValueRow) =>
@@ -83,7 +79,9 @@ export class UnchangedConfigs {
           const cluster =
             row.clusterId && ofKey.some(({ clusterId }) => clusterId && clusterId !== row.clusterId) ? ` of cluster ${row.clusterId}` : '';
           if (!lines.has(contentOf(row))) lines.set(contentOf(row), { row, names: [] });
-          lines.get(contentOf(row))?.names.push(variants.length + steps.length > 1 ? name + brokers + cluster : name);
+          lines
+            .get(contentOf(row))
+            ?.names.push(variants.length + steps.length > 1 ? listedResource(resource, brokers + cluster) : resource);
         }
       }
     }
