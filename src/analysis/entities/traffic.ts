@@ -1,53 +1,16 @@
 import { compressionTypes } from '../../protocol/schema/enums.ts';
 import { isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import type { GroupOffset } from '../model/offsets.ts';
-import type { Server } from '../model/server.ts';
-import { itemsOf } from '../model/small-index.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
-import { clusterIdOf } from './brokers.ts';
 
 // The model counts traffic by server, and by the name or id that messages give a topic. This file merges the entries that turn out to be
 // of the same topic or partition.
-
-/** @deprecated Use CommittedOffset of offsets.ts. */
-export type CommittedOffset = Readonly<GroupOffset>;
-
-/** @deprecated Use flowsOf of topics.ts. */
-export const flowsOf = derived((cluster): readonly Flow[] => {
-  const flows = [...cluster.traffic.topics()].flatMap((traffic) => itemsOf(traffic.flows));
-  const late = lateNames(cluster, flows);
-  return joined(
-    cluster,
-    flows,
-    ({ origin, role, topic }) => (late.has(topic) ? `${origin.client.serial} ${role} ${cluster.topics.key(topic, origin.server)}` : null),
-    joinFlows,
-  );
-});
-
-/** The group in which a client reads the topic; null for producers and followers, and where the capture shows none or several. */
-export function groupOfFlow({ groups }: Cluster, { shareGroup, role, origin, topic }: Flow): string | null {
-  return shareGroup ?? (role === 'consumer' ? groups.groupOf(origin.client, topic) : null);
-}
 
 /** The compression types in a flow's bit set, such as `none` or `gzip,lz4`; null if the flow had no batch. */
 export function codecsText(codecs: number): string | null {
   return [...compressionTypes].flatMap(([code, name]) => ((codecs >> code) & 1 ? name.toLowerCase() : [])).join() || null;
 }
-
-/** @deprecated Use committedOffsetsOf of offsets.ts. */
-export const committedOffsetsOf = derived((cluster): readonly CommittedOffset[] => {
-  const offsets = [...cluster.offsets.all()];
-  /** The coordinator of each group; null if it had several. */
-  const coordinators = new Map<string, Server | null>();
-  for (const { group, server } of offsets)
-    coordinators.set(group, coordinators.has(group) && coordinators.get(group) !== server ? null : server);
-  const late = lateNames(cluster, offsets);
-  const keyOf = ({ group, topic, partition, server }: CommittedOffset) =>
-    late.has(topic) || coordinators.get(group) === null ? [clusterIdOf(cluster, server), partition, topic, group].join(' ') : null;
-  return joined(cluster, offsets, keyOf, joinCommittedOffsets);
-});
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */
 export function isInDoubt({ commits, unsettledCommits }: Counts<GroupOffset>): boolean {
@@ -57,38 +20,6 @@ export function isInDoubt({ commits, unsettledCommits }: Counts<GroupOffset>): b
 /** Adds two counts, in which null means that the capture doesn't show the count. Null only if both are null. */
 export function plus(one: number | null, other: number | null): number | null {
   return one === null ? other : one + (other ?? 0);
-}
-
-interface OfTopic {
-  readonly topic: string;
-}
-
-/** The names of the topics that some items store by id, because the name became known only later. */
-function lateNames({ topics }: Cluster, items: readonly OfTopic[]): Set<string> {
-  return new Set(items.filter(({ topic }) => topics.name(topic) !== topic).map(({ topic }) => topics.name(topic)));
-}
-
-/**
- * Replaces the items' topic ids with names, and merges items with the same key. `keyOf` returns null for an item that can't have a
- * duplicate.
- */
-function joined<Item extends OfTopic>(
-  { topics }: Cluster,
-  items: readonly Item[],
-  keyOf: (item: Item) => string | null,
-  join: (one: Item, other: Item) => Item,
-): Item[] {
-  const result: Item[] = [];
-  const places = new Map<string | null, number>();
-  for (const kept of items) {
-    const topic = topics.name(kept.topic);
-    const item = topic === kept.topic ? kept : { ...kept, topic };
-    const key = keyOf(item);
-    const at = places.get(key) ?? result.length;
-    if (key !== null) places.set(key, at);
-    result[at] = at < result.length ? join(result[at] as Item, item) : item;
-  }
-  return result;
 }
 
 function later(one: Origin | null, other: Origin | null): Origin | null {

@@ -91,7 +91,7 @@ function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Mess
 }
 
 /** The predicate of a sentence about an operation: `deleted topic "orders"`. */
-export function operationMessage(_cluster: Cluster, operation: Operation): Message {
+export function operationMessage(operation: Operation): Message {
   return phrasesOf([operation]).predicate;
 }
 

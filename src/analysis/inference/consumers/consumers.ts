@@ -9,7 +9,6 @@ import type { Partition } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
-import { itemsOf } from '../../model/small-index.ts';
 
 // Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and
 // host relate the two.
@@ -18,9 +17,6 @@ import { itemsOf } from '../../model/small-index.ts';
 export const RESTART_SECONDS = 60;
 /** The number of offsets to allow for transaction markers, which the capture shows only if they are fetched. */
 export const MAX_UNSEEN_MARKERS = 2;
-
-/** @deprecated Use positionsOf of entities/positions.ts. */
-export const positionsOf = derived(({ fetchers }) => fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf)));
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
 export function readerKey({ origin, partition }: Reading): string {

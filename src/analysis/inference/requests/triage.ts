@@ -100,12 +100,6 @@ export const reportedErrors = derived((cluster): ReportableError[] =>
   }),
 );
 
-/** @deprecated Use {@link reportedErrors}, with the failures of entities/failures.ts. */
-export function reportableErrors(cluster: Cluster) {
-  const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
-  return cluster.errors.all().flatMap((failure, at) => (reported.has(failuresOf(cluster)[at] as Failure) ? { failure } : []));
-}
-
 function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): 'routine' | 'notable' | 'harmful' {
   const { apiKey } = origin;
   if (code === THROTTLED) return 'notable';

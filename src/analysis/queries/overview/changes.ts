@@ -81,8 +81,7 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
       at: alike[0].origin.first,
       by: alike[0].origin,
       isHarmful: problems.has(alike[0].origin.first.number),
-      message: () =>
-        message`${operationMessage(cluster, alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
+      message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
     })),
   ];
   const cited = findings.map(({ at }) => at?.number);

@@ -2,17 +2,16 @@ import { indexed, sumOf } from '../../../base/collections.ts';
 import type { Stage } from '../../../contract/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../../protocol/schema/error-table.ts';
-import { type Topic, topicAt } from '../../entities/topics.ts';
-import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../entities/traffic.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
+import { committedOffsetsOf } from '../../entities/offsets.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
 import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
-import { positionsOf } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import { type Failure, THROTTLED } from '../../model/errors.ts';
-import type { FetchPosition } from '../../model/fetch-position.ts';
+import { THROTTLED } from '../../model/errors.ts';
 import type { Member } from '../../model/members.ts';
 import type { Commits, Profile } from '../../model/profiles.ts';
-import type { Flow } from '../../model/traffic.ts';
 
 /** How many of a client's largest topics are examined individually, for writes and for reads. Further topics count only in the sums. */
 export const LISTED_TOPICS = 1000;
@@ -47,16 +46,17 @@ export interface ClientFacts {
   readonly stages: readonly Stage[];
 }
 
-const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
 const departuresByClient = derived((cluster) => indexed(departuresWithoutLeaving(cluster), ({ member }) => member.latest.client));
-const failuresByClient = derived(({ errors }) => indexed(errors.all(), ({ origin }) => origin.client));
+const failuresByClient = derived((cluster) => indexed(failuresOf(cluster), ({ origin }) => origin.client));
 const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ origin }) => origin.client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
   (cluster) =>
     new Set(
-      committedOffsetsOf(cluster).flatMap(({ committer, group, topic }) => (committer ? `${committer.client.host} ${topic} ${group}` : [])),
+      committedOffsetsOf(cluster).flatMap(({ committer, group, topic }) =>
+        committer ? `${committer.client.host} ${topic.serial} ${group.id}` : [],
+      ),
     ),
 );
 
@@ -64,9 +64,7 @@ export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
   const { client } = profile;
   const flows = (flowsByClient(cluster).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
   const usesAs = (role: Flow['role']) =>
-    flows
-      .filter((flow) => flow.role === role)
-      .map((flow, index) => ({ flow, topic: index < LISTED_TOPICS ? topicAt(cluster, flow.topic, flow.origin.server) : null }));
+    flows.filter((flow) => flow.role === role).map((flow, index) => ({ flow, topic: index < LISTED_TOPICS ? flow.topic : null }));
   const members = (membersByClient(cluster).get(client) ?? []).filter(({ generation }) => generation > 0);
   const writes = usesAs('producer');
   const reads = readsOf(cluster, profile, members, usesAs('consumer'));
@@ -85,15 +83,10 @@ export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
 }
 
 function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
-  const { topics } = cluster;
-  const listed = new Set(uses.slice(0, LISTED_TOPICS).map(({ flow }) => flow.topic));
-  const positions = indexed(
-    (positionsByClient(cluster).get(profile.client) ?? []).filter(({ topic }) => listed.has(topics.name(topic))),
-    ({ topic }) => topics.name(topic),
-  );
+  const positions = indexed(positionsByClient(cluster).get(profile.client) ?? [], ({ topic }) => topic);
   return uses.map(({ flow, topic }) => {
-    const own = [...new Set([flow.topic, topics.id(flow.topic) ?? flow.topic])].flatMap((key) => profile.commits?.get(key) ?? []);
-    const group = groupOfFlow(cluster, flow) ?? own[0]?.group ?? null;
+    const own = [...new Set([flow.topic.name, flow.topic.id ?? flow.topic.name])].flatMap((key) => profile.commits?.get(key) ?? []);
+    const group = flow.group?.id ?? own[0]?.group ?? null;
     if (topic === null) return { flow, topic, group, recordsAgain: 0, commits: own[0] ?? null };
     const counts = { sent: sumOf(own, ({ sent }) => sent), refused: sumOf(own, ({ refused }) => refused) };
     const isKnown = own.length > 0 || wouldShowCommit(cluster, profile, members, flow, group);
@@ -108,7 +101,7 @@ function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[],
 function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
   const own = members.filter(({ groupId }) => groupId === group);
   if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
-  if (committingHosts(cluster).has(`${profile.client.host} ${flow.topic} ${group}`)) return false;
+  if (committingHosts(cluster).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
   return own.every(({ origin, latest }) => [origin, latest].every((place) => wouldShow(cluster, place, origin.first, latest.last)));
 }
 

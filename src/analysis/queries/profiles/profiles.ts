@@ -65,7 +65,7 @@ export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNa
 
 function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: TopicUse): TopicWrites {
   return {
-    topic,
+    topic: topic.name,
     records: records === 0 && uncounted > 0 ? null : records,
     compression: codecsText(codecs),
     recordsPerBatch: batches === 0 ? null : Number((records / batches).toFixed(1)),

@@ -13,7 +13,7 @@ import { connectionsOf } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
-import { reportableErrors } from '../../inference/requests/triage.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
@@ -37,7 +37,7 @@ const LAST_STEPS = [
   [SASL_HANDSHAKE, 'the login'],
 ] as const;
 
-const reportable = derived((cluster) => new Set(reportableErrors(cluster).map(({ failure }) => failure)));
+const reportable = derived((cluster) => new Set(reportedErrors(cluster).map(({ failure }) => failure)));
 /** Clients with an unanswered request other than a setup request. A request that is too large or malformed appears in no profile. */
 const withUnansweredWork = derived(
   ({ connections }) =>

@@ -3,7 +3,7 @@ import { message, plain } from '../../../contract/message.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { serverAt } from '../../entities/servers.ts';
-import { flowsOf } from '../../entities/traffic.ts';
+import { flowsOf } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { type Finding, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

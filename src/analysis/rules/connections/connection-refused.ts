@@ -3,7 +3,7 @@ import { message } from '../../../contract/message.ts';
 import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
-import { flowsOf } from '../../entities/traffic.ts';
+import { flowsOf } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isrExits } from '../../inference/brokers/isr.ts';

@@ -99,7 +99,7 @@ function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): 
   return {
     clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
     sentences: [
-      message`${say.actor(operation.origin)} ${operationMessage(cluster, operation)}`,
+      message`${say.actor(operation.origin)} ${operationMessage(operation)}`,
       exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,
       ...(lockout?.sentences ?? []),
     ],
