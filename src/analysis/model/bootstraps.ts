@@ -1,8 +1,9 @@
 import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { BoundedMap, type Limits, Store, textLength } from './bounded.ts';
+import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { Lookups } from './lookups.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 
 /** An address in a Metadata response. */
@@ -25,6 +26,7 @@ export interface Bootstrap {
 
 /** An address that one Metadata response advertises for several brokers. */
 interface SharedAddress {
+  readonly address: string;
   readonly nodeIds: readonly number[];
   readonly origin: Origin;
 }
@@ -55,7 +57,7 @@ export class Identities<Key> extends BoundedMap<Key, SeenIds> {
 }
 
 /** How clients find their brokers. */
-export class Bootstraps extends Store {
+export class Bootstraps extends PerClusterStore {
   readonly unfinished = this.map<Client, Bootstrap>(
     'bootstraps',
     MAX_SUMMARY_ROWS,
@@ -63,7 +65,7 @@ export class Bootstraps extends Store {
   );
   /** Servers to which a client on another host sent more than bootstrap requests. */
   readonly reached = this.map<Server, true>('servers', MAX_BROKER_ADDRESSES);
-  readonly sharedAddresses = this.map<string, SharedAddress>('listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
+  readonly sharedAddresses = this.perCluster<string, SharedAddress>('listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
   readonly lookups = new Lookups(this.limits);
   readonly brokersAt = new Identities<Server>(this.limits);
   readonly clustersAt = new Identities<Server>(this.limits);

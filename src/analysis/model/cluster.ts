@@ -61,7 +61,7 @@ export class Cluster {
   readonly servers = new Servers(this.limits, this.brokers);
   readonly connections = new Connections(this.limits);
   readonly network = new Network();
-  readonly bootstraps = new Bootstraps(this.limits);
+  readonly bootstraps = new Bootstraps(this.limits, this.brokers);
   readonly requests = new Requests(this.limits);
   readonly errors = new Errors(this.limits, this.brokers);
   readonly logins = new Logins();

@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { indexed } from '../../base/collections.ts';
 import { isIP } from '../../base/platform/node.ts';
 import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import { apiNames, METADATA } from '../../protocol/schema/api-keys.ts';
@@ -50,8 +50,9 @@ export const bootstraps: Reader = {
     if (clusterId) model.clustersOf.seen(origin.client, clusterId, origin);
     for (const { host } of response.brokers) model.lookups.advertise(host, origin);
     const brokers = response.brokers.map(({ nodeId, host, port }) => ({ nodeId, address: endpointOf(host, port) }));
-    for (const same of grouped(brokers, ({ address }) => address))
-      if (same.length > 1) model.sharedAddresses.ensure(same[0].address, () => ({ nodeIds: same.map(({ nodeId }) => nodeId), origin }));
+    for (const [address, same] of indexed(brokers, (each) => each.address))
+      if (same.length > 1)
+        model.sharedAddresses.ensure(origin.server, address, () => ({ address, nodeIds: same.map(({ nodeId }) => nodeId), origin }));
     if (origin.client.isBootstrapped || brokers.length === 0) return;
     const bootstrap = model.unfinished.ensure(origin.client, () => newBootstrap(origin, brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.

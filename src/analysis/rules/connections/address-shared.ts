@@ -27,7 +27,7 @@ export const addressShared: Rule = {
   },
   *find(cluster) {
     const { sharedAddresses, brokersAt, clustersAt } = cluster.bootstraps;
-    for (const [address, { nodeIds, origin }] of sharedAddresses) yield advertisedBySeveral(cluster, address, nodeIds, origin);
+    for (const { address, nodeIds, origin } of sharedAddresses.values()) yield advertisedBySeveral(cluster, address, nodeIds, origin);
     // An address whose broker was replaced also shows two ids, but they don't alternate.
     for (const [server, observations] of brokersAt)
       if (observations.alternates) yield leadsToSeveral(cluster, server, 'broker', observations);
