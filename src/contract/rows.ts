@@ -152,6 +152,8 @@ export interface FindingRow {
   readonly server?: string;
   /** The server name (SNI) that clients sent to `server` in their TLS handshakes. Several brokers may share one address. */
   readonly serverName?: string;
+  /** Present if the captures have several clusters, and the finding is known to concern only this one. */
+  readonly clusterId?: string;
   readonly clientId?: string | null;
   readonly principal?: Principal;
   readonly resourceTypeName?: string;
