@@ -10,12 +10,12 @@ import { type InPartition, logsOf, type PartitionLog, topicAt } from './topics.t
 import { isInDoubt, joinCommittedOffsets, merged } from './traffic.ts';
 
 /** A group's committed offset in one partition, at all its coordinators. */
-export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group'>> {
+export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group' | 'log'>> {
   readonly group: Group;
   /** The traffic of the partition up to the same time; undefined if it had none. */
   readonly log: PartitionLog | undefined;
   /** For an offset as of an earlier time: the same offset at the end of the capture. */
-  readonly atEnd: CommittedOffset | undefined;
+  readonly atEnd?: CommittedOffset | undefined;
 }
 
 type Counts = Pick<Cluster, 'offsets' | 'traffic'>;
@@ -24,7 +24,7 @@ type Counts = Pick<Cluster, 'offsets' | 'traffic'>;
 export function committedOffsetsOf(cluster: Cluster, counts: Counts = cluster): readonly CommittedOffset[] {
   if (counts.offsets === cluster.offsets) return allOffsets(cluster);
   const atEnd = new Map(allOffsets(cluster).map((offset) => [keyOf(offset), offset]));
-  return resolvedOffsets(cluster, counts).map((offset) => ({ ...offset, atEnd: atEnd.get(keyOf(offset)) }));
+  return resolvedOffsets(cluster, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
 }
 
 const allOffsets = derived((cluster) => resolvedOffsets(cluster, cluster));
@@ -34,28 +34,14 @@ export const offsetsByCommitter = derived((cluster) => indexed(allOffsets(cluste
 
 function resolvedOffsets(cluster: Cluster, { offsets, traffic }: Counts): CommittedOffset[] {
   const logs = logsOf(cluster, traffic);
-  const stored = [...offsets.all()];
-  const resolved = stored.map((offset): CommittedOffset => {
-    const topic = topicAt(cluster, offset.topic, offset.server);
-    const partition = topic.partition(offset.partition);
-    return {
-      group: groupAt(cluster, offset.group, offset.server),
-      topic,
-      partition,
-      log: logs.get(partition),
-      server: offset.server,
-      committed: offset.committed,
-      committer: offset.committer,
-      member: offset.member,
-      commits: offset.commits,
-      pause: offset.pause,
-      unsettledCommits: offset.unsettledCommits,
-      atEnd: undefined,
-    };
+  const resolved = Array.from(offsets.all(), (offset): CommittedOffset => {
+    const topic = topicAt(cluster, offset.nameOrId, offset.server);
+    const partition = topic.partition(offset.index);
+    return Object.assign(offset, { group: groupAt(cluster, offset.groupId, offset.server), topic, partition, log: logs.get(partition) });
   });
   const coordinators = new Map<Group, Server>();
   const mayRepeat = resolved.some(
-    ({ group, topic, server }, at) => topic.name !== stored[at]?.topic || interned(coordinators, group, () => server) !== server,
+    ({ group, topic, nameOrId, server }) => topic.name !== nameOrId || interned(coordinators, group, () => server) !== server,
   );
   return mayRepeat ? [...merged(resolved, keyOf, joinCommittedOffsets).values()] : resolved;
 }

@@ -13,7 +13,7 @@ export const writersOf = derived((cluster): Writer[] =>
 
 /** The topics to which a transaction wrote. */
 export function topicsWrittenBy(cluster: Cluster, { writes }: Transaction): Topic[] {
-  return Array.from(writes.keys(), ({ topic, server }) => topicAt(cluster, topic, server));
+  return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(cluster, nameOrId, server));
 }
 
 /** The records whose timestamps are far from the capture's clock, by client and topic. */

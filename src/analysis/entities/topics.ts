@@ -134,7 +134,7 @@ export function inPartition<Event extends PartitionEvent>(cluster: Cluster, even
 }
 
 /** What one client wrote to one topic, or read from it. */
-export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'clientSerial'>> {
+export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'group' | 'clientSerial'>> {
   readonly topic: Topic;
   /** Null for producers and followers, and where the capture shows no group or several. */
   readonly group: Group | null;
@@ -145,7 +145,7 @@ export function flowsOf(cluster: Cluster, traffic = cluster.traffic): readonly F
   if (traffic === cluster.traffic) return allFlows(cluster);
   // A share group may be named only in exchanges that the filter left out.
   const groups = new Map(allFlows(cluster).map((flow) => [keyOfFlow(flow), flow.group]));
-  return resolvedFlows(cluster, traffic).map((flow) => ({ ...flow, group: groups.get(keyOfFlow(flow)) ?? flow.group }));
+  return resolvedFlows(cluster, traffic).map((flow) => Object.assign(flow, { group: groups.get(keyOfFlow(flow)) ?? flow.group }));
 }
 
 const allFlows = derived((cluster) => resolvedFlows(cluster, cluster.traffic));
@@ -157,39 +157,21 @@ export const flowsByClient = derived((cluster) => indexed(allFlows(cluster), ({ 
 function resolvedFlows(cluster: Cluster, traffic: Cluster['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
   const resolved = stored.map((flow) => resolvedFlow(cluster, flow));
-  const mayRepeat = hasSeveralClusters(cluster) || stored.some(({ topic }, at) => topic !== resolved[at]?.topic.name);
+  const mayRepeat = hasSeveralClusters(cluster) || resolved.some(({ topic, nameOrId }) => topic.name !== nameOrId);
   return mayRepeat ? [...merged(resolved, keyOfFlow, joinFlows).values()] : resolved;
 }
 
-/**
- * There may be 100,000 each of flows, logs, offsets and positions. Their members are listed, because in V8 a copy by spread or
- * `Object.assign` takes more than twice the memory.
- */
 function resolvedFlow(cluster: Cluster, flow: StoredFlow): Flow {
-  const { origin, role, shareGroup } = flow;
-  return {
-    topic: topicAt(cluster, flow.topic, origin.server),
-    group: shareGroup !== null ? groupAt(cluster, shareGroup, origin.server) : role === 'consumer' ? groupOfReader(cluster, flow) : null,
-    origin,
-    role,
-    shareGroup,
-    first: flow.first,
-    principal: flow.principal,
-    requests: flow.requests,
-    records: flow.records,
-    bytes: flow.bytes,
-    batches: flow.batches,
-    recordsRefused: flow.recordsRefused,
-    recordsAborted: flow.recordsAborted,
-    transactionsCommitted: flow.transactionsCommitted,
-    transactionsAborted: flow.transactionsAborted,
-    uncounted: flow.uncounted,
-    errors: flow.errors,
-    acks: flow.acks,
-    codecs: flow.codecs,
-    latency: flow.latency,
-    volume: flow.volume,
-  };
+  const { origin, role, shareGroup, nameOrId: topic } = flow;
+  return Object.assign(flow, {
+    topic: topicAt(cluster, topic, origin.server),
+    group:
+      shareGroup !== null
+        ? groupAt(cluster, shareGroup, origin.server)
+        : role === 'consumer'
+          ? groupOfReader(cluster, { origin, topic })
+          : null,
+  });
 }
 
 function keyOfFlow({ origin, role, topic }: Flow): string {
@@ -212,24 +194,8 @@ export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap
 }
 
 function resolvedLog(cluster: Cluster, log: StoredLog): PartitionLog {
-  const topic = topicAt(cluster, log.topic, log.server);
-  return {
-    topic,
-    partition: topic.partition(log.partition),
-    server: log.server,
-    producer: log.producer,
-    recordsProduced: log.recordsProduced,
-    recordsRefused: log.recordsRefused,
-    recordsUnconfirmed: log.recordsUnconfirmed,
-    recordsAborted: log.recordsAborted,
-    bytesProduced: log.bytesProduced,
-    bytesConsumed: log.bytesConsumed,
-    bytesReplicated: log.bytesReplicated,
-    logStartOffset: log.logStartOffset,
-    highWatermark: log.highWatermark,
-    lastStableOffset: log.lastStableOffset,
-    skipped: log.skipped,
-  };
+  const topic = topicAt(cluster, log.nameOrId, log.server);
+  return Object.assign(log, { topic, partition: topic.partition(log.index) });
 }
 
 const knownLogs = derived(() => new Map<Cluster['traffic'], Map<Partition, PartitionLog>>());
@@ -240,7 +206,7 @@ const likelyTopics = derived((cluster) => {
   if (unnamed.length === 0) return likely;
   const commits = indexed(cluster.offsets.all(), ({ committer }) => committer?.client);
   for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ origin }) => origin.client)) {
-    const committed = unique(commits.get(client) ?? [], ({ topic, server }) => topicAt(cluster, topic, server));
+    const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(cluster, nameOrId, server));
     const [topic, ...others] = committed.filter(({ id }) => id === null);
     if (topic !== undefined && others.length + otherFlows.length === 0) likely.set(flow.topic, topic);
   }

@@ -136,7 +136,7 @@ export class Groups extends PerClusterStore {
   }
 
   /** The id of the group in which a client reads a topic, given by name or id; null where none or several are seen. */
-  groupOf(client: Client, topic: string, server?: Server): string | null {
+  groupOf(client: Client, topic: string, server: Server): string | null {
     const name = this.#topics.name(topic);
     const [byName, byId] = [name, this.#topics.id(name, server) ?? topic].map((key) =>
       this.#subscriptions.get(server, `${client.serial} ${key}`),

@@ -1,6 +1,6 @@
 import { MAX_COMMITTED_OFFSETS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import type { Limits } from './bounded.ts';
+import { BoundedMap, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Member } from './members.ts';
@@ -53,9 +53,15 @@ export interface NonMemberClient {
 
 /** The committed offset of a group in a partition. */
 export interface GroupOffset {
-  readonly group: string;
-  readonly topic: string;
-  readonly partition: number;
+  readonly groupId: string;
+  /** The topic, as the messages give it. */
+  readonly nameOrId: string;
+  readonly index: number;
+  /** entities/ sets these for each query. A copy of each offset would nearly double the memory of a large model. */
+  group: unknown;
+  topic: unknown;
+  partition: unknown;
+  log: unknown;
   /** The coordinator. */
   readonly server: Server;
   readonly committed: Gauge;
@@ -85,7 +91,10 @@ interface OpenTransaction {
 
 /** Committed offsets, by coordinator and by the topic name or id that the messages use. entities/offsets.ts merges them for each query. */
 export class Offsets extends PerClusterStore {
-  readonly #offsets = this.map<string, GroupOffset>('committed offsets', MAX_COMMITTED_OFFSETS);
+  readonly #offsets = new BoundedMap<string, GroupOffset>(this.limits, 'committed offsets', MAX_COMMITTED_OFFSETS, undefined, (offset) => ({
+    group: offset.groupId,
+    topic: offset.nameOrId,
+  }));
   /** By producer id. */
   readonly #open = this.perCluster<number, OpenTransaction>('offsets in open transactions', MAX_COMMITTED_OFFSETS);
   readonly #openCommits = this.budget('offsets in open transactions', MAX_COMMITTED_OFFSETS);
@@ -185,9 +194,13 @@ export class Offsets extends PerClusterStore {
 
   #of({ origin: { server }, group, topic, partition }: Committed): GroupOffset {
     const create = () => ({
-      group,
-      topic,
-      partition,
+      groupId: group,
+      nameOrId: topic,
+      index: partition,
+      group: null,
+      topic: null,
+      partition: null,
+      log: null,
       server,
       committed: new Gauge(this.#resolution),
       committer: null,

@@ -11,7 +11,7 @@ import { Retries } from './retries.ts';
 import { Counter, Gauge, Resolution, secondsOf } from './series.ts';
 import type { Server } from './server.ts';
 import { addSkipped, type SkippedOffsets } from './skipped-offsets.ts';
-import { byPartition, candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
+import { candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import { Splits } from './splits.ts';
 import type { Topics } from './topics.ts';
 import type { Batches, Fetched, PartitionEvent, Produced, Role, Watermarks } from './traffic-events.ts';
@@ -25,7 +25,11 @@ export interface Flow {
   readonly role: Role;
   /** A copy of `origin.client.serial`, which speeds up finding the flow of each request. */
   readonly clientSerial: number;
-  readonly topic: string;
+  /** The topic, as the messages give it. */
+  readonly nameOrId: string;
+  /** entities/ sets these for each query. A copy of each flow would nearly double the memory of a large model. */
+  topic: unknown;
+  group: unknown;
   /** The latest request. */
   origin: Origin;
   first: PacketPosition;
@@ -58,8 +62,11 @@ export interface Flow {
 
 /** What went into a partition and out of it. A count is null where no request of its kind was seen. */
 export interface PartitionLog {
-  readonly topic: string;
-  readonly partition: number;
+  readonly nameOrId: string;
+  readonly index: number;
+  /** entities/ sets these for each query. A copy of each log would nearly double the memory of a large model. */
+  topic: unknown;
+  partition: unknown;
   readonly server: Server;
   /** The latest Produce that wasn't refused. */
   producer: Origin | null;
@@ -120,7 +127,7 @@ export class Traffic extends Store {
 
   /** The entries of a partition, one for each server, under one name or id of its topic. */
   logsOf(topic: string, partition: number): readonly PartitionLog[] {
-    return candidates(this.#find(topic)?.logs, partition).filter((log) => log.partition === partition);
+    return candidates(this.#find(topic)?.logs, partition).filter((log) => log.index === partition);
   }
 
   /** The entry of an event's partition for the server of that event. */
@@ -128,7 +135,7 @@ export class Traffic extends Store {
     const logs = candidates(this.#find(topic)?.logs, partition);
     for (let i = 0; i < logs.length; i++) {
       const log = logs[i] as PartitionLog;
-      if (log.partition === partition && log.server === origin.server) return log;
+      if (log.index === partition && log.server === origin.server) return log;
     }
     return undefined;
   }
@@ -169,7 +176,7 @@ export class Traffic extends Store {
     if (batches.problem !== null) flow.uncounted++;
     const log = this.ensureLog(event);
     if (log === null || batches.count === 0) return false;
-    const serial = this.#states.serialOf(flow.topic, origin.server);
+    const serial = this.#states.serialOf(flow.nameOrId, origin.server);
     const outcome = outcomeOf(errorCode);
     if (outcome !== 'refused' && this.#retries.isDuplicate(serial, event, outcome === 'accepted')) return false;
     const earlier = this.#retries.replaced(serial, event);
@@ -210,7 +217,7 @@ export class Traffic extends Store {
   }
 
   failed(flow: Flow, errorCode: number): void {
-    if (!flow.errors?.has(errorCode) && !this.#reserve(this.#flows, 0, flow)) return;
+    if (!flow.errors?.has(errorCode) && !this.#reserve(this.#flows, 0, { origin: flow.origin, topic: flow.nameOrId })) return;
     flow.errors ??= new Map();
     flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
   }
@@ -246,7 +253,7 @@ export class Traffic extends Store {
     if (!this.#reserve(this.#partitions, topic.length + logs.length, { origin, topic })) return null;
     const known = this.#topic(topic);
     const log = newLog(known.topic, partition, origin.server, this.resolution);
-    known.logs = withItem(known.logs, log, byPartition);
+    known.logs = withItem(known.logs, log, ({ index }) => index);
     return log;
   }
 
@@ -286,7 +293,7 @@ function flowOf(topic: TopicTraffic | undefined, { client, server }: Origin, rol
   for (let i = 0; i < flows.length; i++) {
     const flow = flows[i] as Flow;
     if (flow.role !== role || byClient(flow) !== client.serial) continue;
-    if (flow.origin.server === server || topics.key(flow.topic, flow.origin.server) === topics.key(flow.topic, server)) return flow;
+    if (flow.origin.server === server || topics.key(flow.nameOrId, flow.origin.server) === topics.key(flow.nameOrId, server)) return flow;
   }
   return undefined;
 }
@@ -318,11 +325,13 @@ function addVolume(flow: Flow, time: number, { records, bytes, count }: Batches,
   flow.volume.add(time, sign * records, sign * bytes);
 }
 
-function newFlow(origin: Origin, role: Role, topic: string, resolution: Resolution): Flow {
+function newFlow(origin: Origin, role: Role, nameOrId: string, resolution: Resolution): Flow {
   return {
     role,
     clientSerial: origin.client.serial,
-    topic,
+    nameOrId,
+    topic: null,
+    group: null,
     origin,
     first: origin.first,
     principal: null,
@@ -344,10 +353,12 @@ function newFlow(origin: Origin, role: Role, topic: string, resolution: Resoluti
   };
 }
 
-function newLog(topic: string, partition: number, server: Server, resolution: Resolution): PartitionLog {
+function newLog(nameOrId: string, index: number, server: Server, resolution: Resolution): PartitionLog {
   return {
-    topic,
-    partition,
+    nameOrId,
+    index,
+    topic: null,
+    partition: null,
     server,
     producer: null,
     recordsProduced: null,

@@ -68,10 +68,6 @@ export class Scope {
     if (filter !== null) this.cluster.limits.priorityOf = (item) => this.#priorityOf(item);
   }
 
-  get models(): Cluster[] {
-    return [this.cluster];
-  }
-
   /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
   get dropped(): ReadonlyMap<string, number> {
     return new Map([...Object.values(this.filteredCounts), this.cluster].flatMap(({ limits }) => [...limits.dropped]));

@@ -24,7 +24,7 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
     for (const row of rows) yield redactor?.row(row) ?? row;
   }
   const display = new LiveScreen(streams, parsed.interface === undefined, (record, columns, height) => {
-    for (const model of answer.scope.models) model.forgetReplacedConnections();
+    answer.scope.cluster.forgetReplacedConnections();
     const query = answer.query(record);
     const rows = {
       flows: redacted(query.flows()),
