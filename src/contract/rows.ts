@@ -66,6 +66,18 @@ export interface CaptureRow {
   readonly clusters: readonly string[];
   /** The number of Kafka connections that began before the capture. Their principals may be unknown. */
   readonly withoutBeginning: Count;
+  /**
+   * The number of topics with traffic that match the filter. Only the largest have a `topic` row.
+   * @added
+   */
+  readonly topics: Count;
+  /**
+   * The number of groups with committed offsets that match the filter. Only the largest have a `group` row.
+   * @added
+   */
+  readonly groups: Count;
+  /** How many of `connections.tls` got no TLS response, so that there is nothing to decrypt; absent if there are none. */
+  readonly tlsUnanswered?: Count;
 }
 
 /** The requests of one API. */

@@ -3,7 +3,7 @@ import { overviewOf } from '../analysis/queries/overview/overview.ts';
 import { activityReader } from '../analysis/read/activity.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
-import { listeners, stepReader } from '../analysis/read/steps.ts';
+import { contextReader, stepReader } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { pageSteps } from '../analysis/trace/page-steps.ts';
 import { Tracer } from '../analysis/trace/tracer.ts';
@@ -46,7 +46,7 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   const { record, overview } = await (readAgain ? analyse(source, null, {}) : analyse(source, tracer, sampling));
   sample.prove([...overview.findings, ...overview.marks]);
   if (readAgain) {
-    const { observer } = analysisPass(tracer.scope, [listeners, stepReader(tracer)]);
+    const { observer } = analysisPass(tracer.scope, [contextReader((client) => tracer.follows(client)), stepReader(tracer)]);
     await readAgain({ ...sampling, observer, namesTopics: true });
     observer.snapshot(record);
   }

@@ -13,8 +13,9 @@ const FORMULA = /^[=+\-@\t\r]/;
 /** The tables of these types come last, so that a program which reads the first table always gets the same one. */
 const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quotaChange'];
 
-/** These columns of `timeline` and `diff` come last, so that the others keep their released positions. */
-const LAST_COLUMNS = /^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/;
+/** These columns come last, so that the others keep their released positions. */
+const LAST_COLUMNS =
+  /^finding clusterId$|^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/;
 
 /**
  * The rows as CSV (RFC 4180): one table per row type, separated by empty lines. No row is kept in memory: `rows` is called once to find

@@ -24,6 +24,7 @@ const cases: readonly (readonly [string, ScriptedConnection, (string | null)[]])
   ['SCRAM', { script: [...scram, saslAuthenticate(2, 'c=biws,r=abcd,p=AA==', 'v=AA=='), read(3)] }, ['User:bob']],
   ['an unfinished SCRAM login', { script: [...scram, read(3)] }, [null]],
   ['a reauthentication', { script: [...plain(0, 'alice'), read(1), ...plain(2, 'bob'), read(3)] }, ['User:alice', 'User:bob']],
+  ['a reauthentication that is refused', { script: [...plain(0, 'alice'), ...plain(2, 'bob', 58), read(3)] }, ['User:alice']],
   ['a mechanism that hides the user', { script: [saslHandshake(0, 'GSSAPI'), saslAuthenticate(1, 'ticket'), read(2)] }, [null]],
   [
     'tokens without a Kafka header',
@@ -41,6 +42,26 @@ for (const [title, connection, principals] of cases) {
     );
     const { stdout, stderr } = await runCli(['--verbose', '--show-secrets', file]);
     t.notRegex(stdout + stderr, /hunter2|sensitive-value-exposed/);
+  });
+}
+
+/** A classic capture without one of its packets, counted from 0. */
+function withoutPacket(capture: Uint8Array, index: number): Uint8Array {
+  const bytes = Buffer.from(capture);
+  const next = (at: number) => at + 16 + bytes.readUInt32LE(at + 8);
+  let start = 24;
+  for (let skipped = 0; skipped < index; skipped++) start = next(start);
+  return Buffer.concat([bytes.subarray(0, start), bytes.subarray(next(start))]);
+}
+
+for (const [title, lostPacket, principal] of [
+  ['before anything was served may have held a login', 3, null],
+  ['after something was served changes nothing', 5, 'User:ANONYMOUS'],
+] as const) {
+  test(`a lost request ${title}`, async (t) => {
+    const script = [0, 1, 2, 3].map((at) => ({ ...read(at), correlationId: at }));
+    const records = await recordsOf(scratchFile(t, 'a.pcap', withoutPacket(captureOf({ script }), lostPacket)));
+    t.deepEqual([records.length, records.at(-1)?.principal], [3, principal]);
   });
 }
 
@@ -78,4 +99,12 @@ test('show and --principal say who changed the retention, and --redact hides it'
   t.regex((await recordsOf('--principal', 'ops', '--redact', ORDERS))[0]?.principal ?? '', /^User:user-\w{12}$/);
   const writes = await recordsOf('summary', '--rows', 'alteration', '--principal', 'ops', ORDERS);
   t.deepEqual([...new Set(writes.map(({ principal }) => principal))], ['User:ops']);
+});
+
+test('--principal selects the same client in trace and summary as its client id does', async (t) => {
+  for (const command of ['trace', 'summary']) {
+    const ids = async (...filter: string[]) =>
+      new Set((await recordsOf(command, ...filter, ORDERS)).flatMap(({ clientId }) => clientId ?? []));
+    t.deepEqual(await ids('--principal', 'ops'), await ids('--client-id', 'terraform-provider'), command);
+  }
 });

@@ -200,7 +200,3 @@ export function isProxyHeader(bytes: Uint8Array): boolean {
 export function serverClosedAfter(begins: (bytes: Uint8Array) => boolean, { clientFirstBytes, serverBytes, outcome }: Connection): boolean {
   return serverBytes === 0 && outcome === 'closed-by-server' && begins(clientFirstBytes);
 }
-
-export function isSynUnanswered({ outcome }: Connection): boolean {
-  return outcome === 'unanswered';
-}

@@ -77,7 +77,7 @@ export interface Exposure extends SecretField {
   readonly apiName: string;
   readonly client: Client;
   /** Read this only in queries: after a SASL login without Kafka headers, the principal becomes known later than the secret. */
-  readonly sender: { readonly principal: string | null };
+  readonly sender: { readonly principal?: string | null };
 }
 
 /** A request whose response came after that of a later request. */

@@ -58,6 +58,6 @@ export function chosenPaths(scope: Scope): Path[] {
     ),
   );
   return [...all].flatMap(([key, path]) =>
-    chosen.has(key) && (tookPart(path) || (matches.clients.size === 0 && !filter.head.clientId)) ? path : [],
+    chosen.has(key) && (tookPart(path) || (matches.clients.size === 0 && !filter.head.clientId && !filter.head.principal)) ? path : [],
   );
 }

@@ -35,7 +35,8 @@ import { TrafficQuery } from './traffic.ts';
 /** The rows of `summary`: each type together, in the order of the output contract. */
 export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: ConfigOptions): Generator<SummaryRow> {
   const { packets, scope } = options;
-  const capture = captureRow(cluster, record);
+  const traffic = new TrafficQuery(scope);
+  const capture = captureRow(cluster, record, traffic);
   yield capture;
   yield* findingRows(scope, packets);
   yield* apiRows(scope.filteredCounts.requests);
@@ -45,16 +46,18 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: C
   yield* createdRows(cluster, options);
   yield* versionRows(scope, packets);
   yield* connectionRows(scope, packets);
-  yield* new TrafficQuery(scope).summaryRows();
+  yield* traffic.summaryRows();
   yield* rebalanceRows(scope, packets);
   yield* pathRows(scope);
   yield* profileRows(scope, packets);
 }
 
-function captureRow(cluster: Cluster, { packets, bytes, firstTime, lastTime, connections, exchanges, lost }: SummaryRecord): CaptureRow {
+function captureRow(cluster: Cluster, record: SummaryRecord, { totals }: TrafficQuery): CaptureRow {
+  const { packets, bytes, firstTime, lastTime, connections, exchanges, lost, tlsUnanswered } = record;
   const seconds = ratio(elapsed(cluster.capture.start, cluster.capture.end), 1000, 6);
   const [clusters, { withoutBeginning }] = [[...cluster.brokers.clusterIds.keys()], cluster.connections];
-  return { type: 'capture', packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost, clusters, withoutBeginning };
+  const read = { packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost };
+  return { type: 'capture', ...read, clusters, withoutBeginning, ...totals, ...(tlsUnanswered !== undefined && { tlsUnanswered }) };
 }
 
 function apiRows({ requests: { apis } }: Counts): ApiRow[] {
@@ -175,12 +178,14 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
     yield { type: 'tls', server, serverName, version, cipher, certificate, reason, alert, ...counts, ...packets.ref(first) };
   }
   for (const { first, apiName, path, client, sender, key } of exposuresOf(scope.cluster).filter((each) => isExposureChosen(each, scope)))
-    yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal, key };
+    yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal ?? null, key };
 }
 
-/** A SASL login exposes its password regardless of the later requests on its connection, so only the client id filter applies to it. */
-function isExposureChosen({ apiName, first, client }: Exposure, scope: Scope): boolean {
-  return /^sasl/i.test(apiName) ? scope.filter?.head.clientId?.(client.id) !== false : scope.hasExchange(first);
+/** A SASL login exposes its password regardless of the later requests on its connection, so only the filters on its sender apply to it. */
+function isExposureChosen({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
+  if (!/^sasl/i.test(apiName)) return scope.hasExchange(first);
+  const { clientId, principal } = scope.filter?.head ?? {};
+  return clientId?.(client.id) !== false && principal?.(sender.principal ?? null) !== false;
 }
 
 function apiMembers(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {

@@ -1,4 +1,5 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
+import type { CaptureRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import {
   type FlowRow,
@@ -77,6 +78,10 @@ export class TrafficQuery {
     yield* this.groups();
     yield* this.lags();
     yield* this.partitions();
+  }
+
+  get totals(): Pick<CaptureRow, 'topics' | 'groups'> {
+    return { topics: new Set(this.#flows.map(({ topic }) => topic)).size, groups: new Set(this.#lags.map(({ group }) => group)).size };
   }
 
   /** The largest topics and groups, for `summary`. */

@@ -1,5 +1,6 @@
 import { countedWere } from '../../base/text/quantities.ts';
 import type { UnseenRow } from '../../contract/rows.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
 import type { Scope } from '../scope/scope.ts';
 
@@ -12,7 +13,7 @@ export function unseenRows(scope: Scope): UnseenRow[] {
   const { capture, limits, configs } = scope.cluster;
   const { record } = capture;
   if (record === null || record.packets === 0) return [unseen('no-packets', 0, 'The capture has no packets')];
-  const { tls, kafka } = record.connections;
+  const [{ kafka }, tls] = [record.connections, undecryptedCount(record)];
   const rows = Array.from(limits.dropped, ([what, count]) =>
     unseen('limit', count, `A limit was reached, and ${count} ${what} were dropped: narrow the question with --resource or --since`),
   );

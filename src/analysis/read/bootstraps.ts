@@ -1,13 +1,12 @@
 import { indexed } from '../../base/collections.ts';
 import { isIP } from '../../base/platform/node.ts';
 import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
-import { apiNames, METADATA } from '../../protocol/schema/api-keys.ts';
+import { apiNames, METADATA, preLoginApis } from '../../protocol/schema/api-keys.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
 import { endpointOf } from '../model/brokers.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Reader } from './reader.ts';
-import { preLoginApis } from './session.ts';
 
 const LISTED_ADDRESSES = 3;
 

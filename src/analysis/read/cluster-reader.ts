@@ -8,7 +8,7 @@ import type { Call, Closing, KafkaConnection, RequestHead } from '../../pipeline
 import type { ForeignProtocol } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
-import { PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { QUICK_MILLIS, type Scope } from '../scope/scope.ts';
@@ -17,7 +17,7 @@ import { logins } from './logins.ts';
 import { type CountReaders, Matcher } from './matcher.ts';
 import { names } from './metadata.ts';
 import { ReadExchange, type Reader } from './reader.ts';
-import { preLoginApis, Sessions } from './session.ts';
+import { Sessions } from './session.ts';
 
 /** Passes the traffic of a dissection to readers, which build a {@link Cluster} from it. */
 export class ClusterReader implements TrafficObserver {
@@ -84,7 +84,7 @@ export class ClusterReader implements TrafficObserver {
 
   call(call: Call): void {
     const session = this.#sessions.of(call.connection);
-    if (call.response !== null && !preLoginApis.has(call.apiKey)) session.served();
+    if (call.response !== null && !preLoginApis.has(call.apiKey)) session.isServed = true;
     const isChosen = this.#matcher?.chooseCall(call);
     const reads = this.#hooksOf(call.connection).call;
     for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#cluster);

@@ -1,13 +1,13 @@
 import { copyPosition } from '../../pipeline/capture/packet.ts';
 import type { Call, Reason } from '../../pipeline/kafka/exchange.ts';
-import { apiFacts, apiKeysOf, FETCH, PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { apiFacts, apiKeysOf, FETCH, PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { AllowedWait } from '../model/connections.ts';
 import { isClosed } from '../model/connections.ts';
 import { PathMeter } from '../model/network.ts';
 import type { ReadExchange, Reader } from './reader.ts';
-import { preLoginApis, type Session } from './session.ts';
+import type { Session } from './session.ts';
 
 const LATE_MILLIS = 1000;
 /** No client limits the size of responses to less than this. */

@@ -1,14 +1,10 @@
+import { isLibrdkafka } from '../../contract/profile-settings.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Fetcher } from '../model/fetchers.ts';
 import type { ReadExchange } from './reader.ts';
 
 /** `IsolationLevel.READ_COMMITTED` */
 export const READ_COMMITTED = 1;
-/**
- * Matches the software name and version of librdkafka and its bindings. Bindings send their own name, and some add librdkafka's version to
- * theirs.
- */
-const LIBRDKAFKA = /rdkafka|^confluent-kafka-/;
 
 /**
  * Reads the session of a Fetch, and the offsets that a consumer asks for. Returns the fetcher, or null for a follower and for an incomplete
@@ -33,7 +29,7 @@ export function readFetcher(
     addsSession: sessionEpoch === 0 && request.sessionId === 0 && Boolean(response?.sessionId),
     errorCode: response?.errorCode ?? null,
   });
-  if (fetcher.rounds === 1) fetcher.isLibrdkafka = software && LIBRDKAFKA.test(`${software.name} ${software.version}`);
+  if (fetcher.rounds === 1) fetcher.isLibrdkafka = software && isLibrdkafka(software);
   if (!isConsumer) return null;
   for (const { topic, partitions } of request.topics)
     for (const { partition, offset } of partitions) fetchers.position(fetcher, topic, partition)?.requested(offset);

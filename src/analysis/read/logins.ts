@@ -1,7 +1,7 @@
 import { handshakeMechanism, isLastToken, scramNonce } from '../../protocol/decode/sasl.ts';
 import type { Reader } from './reader.ts';
 
-/** Reads the client software and the principal of each connection. */
+/** Reads the client software of each connection, whether it uses SASL, and how long its login lasts. */
 export const logins: Reader = {
   readsMalformed: true,
   ApiVersions({ request, session }) {
@@ -11,12 +11,10 @@ export const logins: Reader = {
   SaslHandshake({ decoded: { request, response }, session }) {
     if (request !== null) session.handshake(handshakeMechanism(request, response));
   },
-  SaslAuthenticate({ origin, response, decoded, session }) {
-    const { mechanism = null, user = null } = decoded.sasl ?? {};
-    const isAccepted = response?.errorCode === 0;
+  SaslAuthenticate({ origin, response, session }) {
     const lifetimeMillis = response?.sessionLifetimeMs ?? 0;
-    if (isAccepted) session.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
-    session.authenticate(user, isAccepted && isLastToken(mechanism, response.authBytes));
+    if (response?.errorCode === 0) session.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
+    session.usesSasl = true;
   },
 };
 

@@ -29,7 +29,7 @@ export const profileDetails = {
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
     if (decoded.response?.hasErrorCode === false) cluster.profiles.served(connection, origin, decoded.exchange.apiVersion);
     // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
-    const known = session.isServed || session.usesSasl ? session.principal : null;
+    const known = session.isServed || session.usesSasl ? (session.connection.principal ?? null) : null;
     if (known === connection.principal && session.software === connection.software) return;
     connection.principal = known;
     connection.software = session.software;

@@ -14,20 +14,21 @@ export const exposedLogins: Reader = {
     const token = decoded.request && saslBytes(decoded.request);
     if (session.connection.tls !== undefined || token === null || !readSaslToken(decoded.sasl?.mechanism ?? null, token).exposesSecret)
       return;
-    const sender = { principal: session.principal };
     connections.exposures.push({
       first: origin.first,
       apiName: 'SaslAuthenticate',
       path: 'authBytes',
       key: null,
       client: origin.client,
-      sender,
+      sender: origin,
     });
   },
   secretToken(first, session, { clients, connections }) {
     if (session.connection.tls !== undefined) return;
     const { client } = session.origin(clients, session.clientId, SASL_AUTHENTICATE, first, first);
-    connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, client, sender: session });
+    // The login completes later, and the connection then has its principal.
+    const sender = session.connection;
+    connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, client, sender });
   },
 };
 

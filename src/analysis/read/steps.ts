@@ -63,5 +63,3 @@ export function contextReader(isTraced: (client: Client) => boolean): Reader {
     tls: (...given) => connections.tls?.(...given),
   };
 }
-
-export const listeners = contextReader(() => true);

@@ -46,7 +46,7 @@ function endOf({ first, last, until, harm }: Finding): PacketTime | null {
   return [until ?? null, waitEnd].reduce<PacketTime | null>((end, other) => (elapsed(end, other) > 0 ? other : end), last);
 }
 
-function verdictsOn({ first, proof }: Finding, stated: Names, related: Names, scope: Scope, filter: Filter): Verdict[] {
+function verdictsOn({ first, proof, principal }: Finding, stated: Names, related: Names, scope: Scope, filter: Filter): Verdict[] {
   const { head, error, options } = filter;
   const verdict = (isMet: boolean, isStated: boolean): Verdict => (isMet ? 'yes' : isStated ? 'no' : 'open');
   const verdicts: Verdict[] = [];
@@ -64,6 +64,7 @@ function verdictsOn({ first, proof }: Finding, stated: Names, related: Names, sc
     );
   if ([first, proof].some((at) => at && scope.hasPacket(at))) return verdicts;
   if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
+  if (head.principal) verdicts.push(verdict(head.principal(principal ?? null), typeof principal === 'string'));
   if (head.client) verdicts.push(verdict(some(related.clients, head.client), stated.clients.size > 0));
   if (head.server) verdicts.push(verdict([...related.servers].map(({ address }) => address).some(head.server), stated.servers.size > 0));
   if (error) verdicts.push(verdict(some(related.errors, error), stated.errors.size > 0));

@@ -152,7 +152,8 @@ export class Tracer {
   /** Whether the filter selects this connection as a whole: it tests only who connects and when, and the connection passes. */
   choosesAllOf(connection: KafkaConnection, clientId: string | null): boolean {
     const { filter } = this.scope;
-    return this.#isByClient && filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
+    const isOfUser = filter?.head.principal?.(connection.principal ?? null) !== false;
+    return this.#isByClient && isOfUser && filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
   }
 
   get #isByClient(): boolean {

@@ -9,8 +9,3 @@ export function splitEndpoint(endpoint: string): [host: string, port: string] {
   const [, inBrackets, plain, port = ''] = ENDPOINT.exec(endpoint) ?? [];
   return [inBrackets ?? plain ?? endpoint, port];
 }
-
-/** The reverse of {@link splitEndpoint}. */
-export function endpointText(host: string, port: number): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
-}

@@ -1,5 +1,6 @@
 import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/rows.ts';
+import { undecryptedCount } from '../../contract/tls-words.ts';
 import { edgeBytes, lossTexts } from '../losses.ts';
 import { safeText } from '../safe-text.ts';
 import type { Cells } from './cells.ts';
@@ -31,11 +32,11 @@ export function edgeTexts({ withoutBeginning, lost }: CaptureRow, cells: Cells):
 }
 
 /** Describes lost and undecrypted data, apart from messages cut off by the start or end of the capture. */
-export function unseenTexts({ connections, lost }: CaptureRow): string[] {
-  const losses = lossTexts(lost);
+export function unseenTexts(row: CaptureRow): string[] {
+  const [losses, undecrypted] = [lossTexts(row.lost), undecryptedCount(row)];
   return [
     ...(losses.length === 0 ? [] : [`Lost: ${losses.join(', ')}`]),
-    ...(connections.tls === 0 ? [] : [`Not decrypted: ${many(connections.tls, 'TLS connection')} (see --keylog)`]),
+    ...(undecrypted === 0 ? [] : [`Not decrypted: ${many(undecrypted, 'TLS connection')} (see --keylog)`]),
   ];
 }
 

@@ -11,8 +11,6 @@ import type { TablePrinter } from './table.ts';
 
 /** Lines available for profiles. With the heading of `summary` above and two commands below, they fit a terminal of 24 lines. */
 const SCREEN_LINES = 13;
-/** `summary` has rows for at most this many topics, and as many groups. */
-const LARGEST_ROWS = 10;
 
 /** `short` omits minor and default settings. `title` is only the first line. */
 type Form = 'full' | 'short' | 'title';
@@ -70,15 +68,13 @@ function blocksThatFit(rows: readonly ProfileRow[], printer: TablePrinter, cells
 /** How many requests, topics, groups and network paths were checked for findings. Empty if there were none. */
 export function checkedText(rows: readonly SummaryRow[]): string {
   const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
-  const topics = rows.filter((row) => row.type === 'topic');
-  const groups = new Set(rows.flatMap((row) => (row.type === 'group' ? row.group : [])));
-  const mayHaveMore = (type: SummaryRow['type']) => rows.filter((row) => row.type === type).length >= LARGEST_ROWS;
+  const { topics = 0, groups = 0 } = rows.find((row) => row.type === 'capture') ?? {};
   const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
-  const counted = (count: number, noun: string, isLowerBound = false) => count > 0 && (isLowerBound ? 'at least ' : '') + many(count, noun);
+  const counted = (count: number, noun: string) => count > 0 && many(count, noun);
   return clauses(
     counted(requests, 'request'),
-    counted(topics.length, 'topic', mayHaveMore('topic')),
-    counted(groups.size, 'group', mayHaveMore('group')),
+    counted(topics, 'topic'),
+    counted(groups, 'group'),
     counted(measuredPaths.length, 'network path'),
   );
 }

@@ -1,5 +1,5 @@
 import { keyTable, NEWEST_RELEASE, OLDEST_RELEASE } from './configs/key-table.ts';
-import { BROKER, CLIENT_METRICS, DEFAULT_CONFIG, GROUP, TOPIC } from './enums.ts';
+import { BROKER, CLIENT_METRICS, GROUP, TOPIC } from './enums.ts';
 
 /** A resource type, or one of Kafka's Java clients. */
 export type KeyOwner = 'topic' | 'broker' | 'group' | 'client-metrics' | 'producer' | 'consumer' | 'admin';
@@ -82,15 +82,6 @@ export function brokerBounds({ owner, fallbacks: [fallback] }: ConfigKey): { min
 
 export function isClientKey({ owner }: ConfigKey): boolean {
   return owner === 'producer' || owner === 'consumer' || owner === 'admin';
-}
-
-/**
- * Whether a value has the source DEFAULT_CONFIG although no release has it as the default. Brokers report a topic's retention.ms like this
- * if it comes from their log.retention.hours (`ConfigHelper.configSynonyms`).
- */
-export function isMislabelledDefault(resourceType: number, name: string, value: string | null, source: number | null): boolean {
-  const key = source === DEFAULT_CONFIG ? configKey(resourceType, name) : undefined;
-  return key?.default ? [key, ...key.earlier].every((revision) => revision.default !== value) : false;
 }
 
 /** Whether Kafka has this key, but only for other resource types or for clients. */

@@ -1,8 +1,8 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
 import fc from 'fast-check';
-import { canonical } from '../../../src/analysis/model/configs/values.ts';
 import { type HistoryRow, type ReadSettings, summary, timeline } from '../../../src/index.ts';
+import { canonical } from '../../../src/protocol/schema/config-verdicts.ts';
 import { alter, captureOf, describe, envelope, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];

@@ -392,7 +392,7 @@ test('the verdict does not take the largest topics and groups for all of them', 
     const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, `${count}.pcap`, captureOf(app(1, script)))]);
     return /No known fault found \(\d+ requests, (.* groups)/.exec(stdout)?.[1];
   };
-  t.deepEqual([await verdictOf(9), await verdictOf(25)], ['9 topics, 9 groups', 'at least 10 topics, at least 10 groups']);
+  t.deepEqual([await verdictOf(9), await verdictOf(25)], ['9 topics, 9 groups', '25 topics, 25 groups']);
 });
 
 test('max.partition.fetch.bytes comes from the first Fetch that names a partition', async (t) => {

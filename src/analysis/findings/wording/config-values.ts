@@ -3,13 +3,14 @@ import { sourceText } from '../../../base/text/config-values.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
-import { configKey, configKeys, isClientKey, isMislabelledDefault } from '../../../protocol/schema/config-keys.ts';
+import { configKey, configKeys, isClientKey } from '../../../protocol/schema/config-keys.ts';
+import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, codeName, configSources, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { allDescriptions } from '../../model/configs/causes.ts';
 import { MAX_LAG_MILLIS } from '../../model/configs/facts.ts';
-import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
+import type { ConfigValue } from '../../model/configs/values.ts';
 import type { Server } from '../../model/server.ts';
 import type { Finding } from '../rule.ts';
 import * as say from '../say.ts';
@@ -26,8 +27,7 @@ export function sourcedMessage(
   remark: Message | null = null,
   rival: string | null = null,
 ): Message {
-  const isForeign = isMislabelledDefault(type, key, value, source);
-  const origin = isForeign ? "the broker's default" : sourceText(source ? codeName(configSources, source) : null);
+  const origin = sourceText(source ? codeName(configSources, source) : null, isDefaultConfig(type, { key, value, source }));
   return message`${valueMessage(key, value ?? '', rival)} (${say.joined(', ', plain(origin), remark)})`;
 }
 

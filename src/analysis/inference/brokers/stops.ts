@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Connection } from '../../entities/connections.ts';
-import { connectionOf, isForKafka, isSynUnanswered, tcpConnections } from '../../entities/connections.ts';
+import { connectionOf, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -173,8 +173,8 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
   }
 }
 
-export function isNotAccepted(connection: Connection): boolean {
-  return connection.answer === 'refused' || isSynUnanswered(connection);
+export function isNotAccepted({ outcome }: Connection): boolean {
+  return outcome === 'refused' || outcome === 'unanswered';
 }
 
 /** A proxy that routes by the TLS server name accepts the connection, and closes it when it cannot reach that broker. */

@@ -1,6 +1,7 @@
 import { indexed } from '../../../base/collections.ts';
 import { type Message, plain } from '../../../contract/message.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { canonical, isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { positionsOf } from '../../entities/positions.ts';
@@ -9,7 +10,7 @@ import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../../model/configs/causes.ts';
 import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS } from '../../model/configs/facts.ts';
-import { type ConfigValue, canonical, isSameValue, listItems } from '../../model/configs/values.ts';
+import type { ConfigValue } from '../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { blamedChanges, fixingChanges } from '../requests/blame.ts';
 import type { Changes } from './batches.ts';

@@ -1,5 +1,6 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import {
   BROKER,
   DYNAMIC_BROKER_CONFIG,
@@ -11,7 +12,7 @@ import { isAfter } from '../../instants.ts';
 import { countUntil, isAccepted, isAliasOf, leftOut, replacesAll } from './causes.ts';
 import { type Cause, type ConfigResource, type Description, LOOK_BACK } from './facts.ts';
 import { fallbackKeys } from './synonyms.ts';
-import { afterEdit, type ConfigValue, isClusterDefault, isSameValue, reported, UNKNOWN } from './values.ts';
+import { afterEdit, type ConfigValue, isClusterDefault, reported, UNKNOWN } from './values.ts';
 
 /** Sources that apply to one topic or one broker only. */
 const overrides: ReadonlySet<number | null> = new Set([null, DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG]);

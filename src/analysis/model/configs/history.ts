@@ -3,6 +3,7 @@ import type { ConfigEffect } from '../../../contract/rows.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { isMisplaced } from '../../../protocol/schema/config-keys.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';
 import { compareTimes, elapsed, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
@@ -13,7 +14,7 @@ import type { ConfigChange, ConfigResource } from './facts.ts';
 import { replay } from './replay.ts';
 import { SecretClassifier } from './secret-classifier.ts';
 import { ConfigServers } from './servers.ts';
-import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSET } from './values.ts';
+import { agree, type ConfigValue, completed, isClusterDefault, UNSET } from './values.ts';
 
 /** A known value, with the packet and the server that show it. */
 export interface DatedValue extends ConfigValue {

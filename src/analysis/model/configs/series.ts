@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { hasChanged } from '../../../protocol/schema/config-verdicts.ts';
 import { compareTimes } from '../../instants.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import { isSameEntry } from './config-set.ts';
@@ -60,7 +61,7 @@ export function runsOf(
       if (entry.source === null || !isWanted(entry.key)) continue;
       const runs = all.get(entry.key);
       const run = runs?.at(-1);
-      if (run !== undefined && isSameEntry(run.entry, entry) && !splits(run, observation)) {
+      if (run !== undefined && !hasChanged(run.entry, entry) && !splits(run, observation)) {
         run.last = observation.at;
         run.observations.push(observation);
       } else if (runs === undefined)

@@ -1,6 +1,6 @@
 import type { ChangeMembers } from '../../../contract/rows.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
-import { canonical, isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
+import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import * as codes from '../../../protocol/schema/enums.ts';
 
 /** What the capture shows of a config at one moment; null is unknown. */
@@ -65,8 +65,6 @@ export function afterEdit(resource: Resource, { op, value }: ConfigEdit, before:
 
 /** The longest list that APPEND and SUBTRACT are computed for: each step keeps a copy of it. */
 const MAX_VALUE_LENGTH = 1024;
-
-export { canonical, isSameValue, listItems };
 
 /** Whether two states agree in everything that is known of both. */
 export function agree(one: ConfigValue, other: ConfigValue): boolean {

@@ -1,6 +1,7 @@
 import { grouped, indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
@@ -13,7 +14,6 @@ import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { type ConfigResource, LOOK_BACK } from '../../model/configs/facts.ts';
 import { type Run, runsOf, varyingKeys } from '../../model/configs/series.ts';
-import { isSameValue } from '../../model/configs/values.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 

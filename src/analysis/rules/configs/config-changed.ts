@@ -1,4 +1,5 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, conflictingWrites, isHarmful } from '../../inference/configs/config-harm.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { isSameValue } from '../../model/configs/values.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { isRespelled, replicasAfter, spellingSentence } from './shared/read-back.ts';
 

@@ -1,6 +1,7 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -15,7 +16,7 @@ import {
 import { alterations } from '../../inference/configs/config-harm.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
-import { isClusterDefault, isSameValue, listItems } from '../../model/configs/values.ts';
+import { isClusterDefault } from '../../model/configs/values.ts';
 import { changeFinding } from './shared/change-finding.ts';
 
 /**

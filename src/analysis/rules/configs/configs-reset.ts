@@ -1,4 +1,5 @@
 import { message, plain } from '../../../contract/message.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
@@ -14,7 +15,6 @@ import {
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
-import { isSameValue } from '../../model/configs/values.ts';
 import { changeFinding, undoingClients } from './shared/change-finding.ts';
 
 export const configsReset: Rule = {

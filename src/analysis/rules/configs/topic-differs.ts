@@ -1,6 +1,7 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
+import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -15,7 +16,6 @@ import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../model/configs/causes.ts';
 import type { ConfigResource, ConfigWrite } from '../../model/configs/facts.ts';
-import { isSameValue, listItems } from '../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { writeFinding } from './shared/change-finding.ts';
 

@@ -41,7 +41,7 @@ export const secretsReadable: Rule = {
       count: exposures.length,
       ...spanOf(exposures.map((each) => each.first)),
       clientId: first.client.id,
-      principal: first.sender.principal,
+      principal: first.sender.principal ?? null,
       evidence: { view: 'summary', rows: 'exposure' },
       harm: isCertain ? { kind: 'secrets-exposed', count: exposures.length } : null,
     };

@@ -1,5 +1,6 @@
 import { indexed } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
+import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { partitionChanges } from '../../../entities/replicas.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
@@ -8,7 +9,6 @@ import { quotedValue } from '../../../findings/wording/config-changes.ts';
 import { isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
-import { isSameValue } from '../../../model/configs/values.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 
 // What later responses showed about the result of a config change.
