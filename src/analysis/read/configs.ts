@@ -1,4 +1,5 @@
 import { grouped } from '../../base/collections.ts';
+import { utf8Text } from '../../base/wire/text.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
@@ -82,6 +83,7 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
     const results = new Map(grouped((altered ?? createdTopics ?? []) as Written[], idOf).map((group) => [idOf(group[0]), group.reverse()]));
     const { client, endpoint, principal, server, apiKey, first, last } = origin;
     const forwardedIn = decoded.forwarded && first;
+    const forwarder = decoded.forwarded && decoded.exchange.clientId && utf8Text(decoded.exchange.clientId);
     let layout: TopicLayout | null = null;
     for (const written of (resources ?? topics ?? []) as Written[]) {
       const resource = resourceOf(written);
@@ -102,7 +104,7 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
       // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
       cluster.configs.written({
         client, endpoint, principal, server, apiKey, first, last, apiVersion, correlationId, validateOnly,
-        resource, edits, created, layout, errorCode, errorMessage, forwardedIn,
+        resource, edits, created, layout, errorCode, errorMessage, forwardedIn, forwarder,
       });
     }
   };

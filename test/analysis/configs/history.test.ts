@@ -188,6 +188,26 @@ for (const [title, envelopes, principals] of forwardings) {
   });
 }
 
+const translations: typeof forwardings = [
+  ['from the broker that got the request is the same request', [copy(2.1, request, 8)], ['User:alice']],
+  ['from another broker is another request', [{ ...copy(2.1, request, 8), clientId: '2' }], [null, 'User:alice']],
+  [
+    "beside the request's own is another request",
+    [envelope(2.1, request, 'User:bob', [10, 0, 0, 8]), copy(2.5)],
+    ['User:alice', 'User:bob'],
+  ],
+];
+
+for (const [title, envelopes, principals] of translations) {
+  test(`an Envelope with another client address, as behind a NAT, ${title}`, async (t) => {
+    const capture = captureOf({ ...broker(1, metadata(0, [[1, '10.0.0.1', 9092]]), request), handshake: false }, copies(...envelopes));
+    t.deepEqual(
+      (await summary(capture)).flatMap((row) => (row.type === 'alteration' ? [row.principal] : [])),
+      principals,
+    );
+  });
+}
+
 test('values are compared as Kafka parses them', (t) => {
   const spellings = [' 010', '+5', '.50', '1.0E-4', 'TRUE', 'a , b', '9223372036854775807', 'Gzip'];
   t.deepEqual(spellings.map(canonical), ['10', '5', '0.5', '0.0001', 'true', 'a,b', '9223372036854775807', 'Gzip']);

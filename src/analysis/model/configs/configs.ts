@@ -80,17 +80,30 @@ export class Configs {
     const resource = this.#ensure(write.resource, 'alterations and metadata records');
     if (resource === null) return;
     resource.openFrom = resource.descriptions.length;
-    for (const other of resource.writes.slice(-LOOK_BACK)) {
-      if (mergeIfForwarded(other, write)) return;
-      if (!mergeIfForwarded(write, other)) continue;
-      resource.writes.splice(resource.writes.lastIndexOf(other), 1);
-      this.#writes.delete(other);
-      this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
+    for (const isSameSender of [hasSameClient, this.#isTranslated]) {
+      for (const other of resource.writes.slice(-LOOK_BACK)) {
+        if (mergeIfForwarded(other, write, isSameSender)) return;
+        if (!mergeIfForwarded(write, other, isSameSender)) continue;
+        resource.writes.splice(resource.writes.lastIndexOf(other), 1);
+        this.#writes.delete(other);
+        this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
+      }
     }
     if (!this.#reserve('alterations and metadata records', bytesOf(write), textOf(write))) return;
     this.#writes.add(write);
     resource.writes = appended(resource.writes, write);
   }
+
+  /**
+   * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It is still the request's own if
+   * the request has no other, and the broker that received the request forwarded the same edits under the same client id.
+   */
+  readonly #isTranslated: SenderTest = (write, copy) =>
+    write.forwardedIn === null &&
+    write.client.id === copy.client.id &&
+    copy.forwarder === this.#brokers.nodeAt(write.server)?.toString() &&
+    this.#brokers.mayBeOneCluster(write.server, copy.server) &&
+    JSON.stringify(write.edits) === JSON.stringify(copy.edits);
 
   /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
   logged(named: Resource, record: Omit<LogRecord, 'log'>, clusterId: string | null, { server, last }: Origin): void {
@@ -194,7 +207,7 @@ function bytesOf({ edits: { length } }: ConfigWrite): number {
 }
 
 function textOf(write: ConfigWrite): number {
-  const own = originText(write) + textLength(write.resource.name, write.errorMessage);
+  const own = originText(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
   return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), own);
 }
 
@@ -202,11 +215,16 @@ function isEnvelope({ forwardedIn, first }: ConfigWrite): boolean {
   return forwardedIn === first;
 }
 
+type SenderTest = (write: ConfigWrite, copy: ConfigWrite) => boolean;
+
+const hasSameClient: SenderTest = (write, copy) => write.client === copy.client;
+
 /** Merges `copy` into `write` if it is that request in an Envelope: sent after the request, and before its response. */
-function mergeIfForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
-  const isSame = write.client === copy.client && write.apiKey === copy.apiKey && write.correlationId === copy.correlationId;
+function mergeIfForwarded(write: ConfigWrite, copy: ConfigWrite, isSameSender: SenderTest): boolean {
+  const isSame = write.apiKey === copy.apiKey && write.correlationId === copy.correlationId;
   if (!isSame || !isEnvelope(copy) || isEnvelope(write)) return false;
   if (isAfter(write.first, copy.first) || (write.errorCode !== null && isAfter(copy.first, write.last))) return false;
+  if (!isSameSender(write, copy)) return false;
   write.forwardedIn = copy.first;
   write.principal ??= copy.principal;
   write.errorCode ??= copy.errorCode;

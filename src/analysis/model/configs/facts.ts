@@ -51,6 +51,8 @@ export interface ConfigWrite extends Origin {
   principal: string | null;
   /** The Envelope that forwarded the request to the controller; the same as `first` if only the Envelope was captured. */
   forwardedIn: PacketPosition | null;
+  /** For a request inside an Envelope, the Envelope's client id, which is the node id of the broker that forwards it. Else null. */
+  readonly forwarder: string | null;
 }
 
 /**
