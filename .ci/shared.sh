@@ -37,6 +37,7 @@ step_shared-library() { shared_check library; }
 step_shared-terminal() {
   shared_check terminal
   offline counted node "$shared/todo/review/check.mjs"
+  warm shared_check captures --dir "$shared/todo" --only '/(retention-from-broker-hours|root-logger-quiet-others-not)\.'
 }
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
 

@@ -13,6 +13,7 @@ import { Store, textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
 import { type Origin, originText } from './clients.ts';
 import { TimeHistogram } from './percentiles.ts';
+import type { Server } from './server.ts';
 
 /** The thresholds of a DescribeConfigs storm. They are part of the output contract. */
 const STORM_SECONDS = 60;
@@ -46,6 +47,8 @@ export class ConfigClient extends RequestCounts {
   readonly versions: Record<string, number> = {};
   addresses: readonly string[] = [];
   principals: readonly (string | null)[] = [];
+  /** The first servers that it asked, which show its clusters. */
+  servers: readonly Server[] = [];
   software: readonly Software[] = [];
   readonly busiest = new BusiestWindow(STORM_SECONDS, MAX_WINDOW_REQUESTS);
 
@@ -98,7 +101,8 @@ export class Requests extends Store {
   }
 
   /** Adds an address, a principal and a software version to the lists of a client id. */
-  identify(client: ConfigClient, address: string, principal: string | null, software: Software | null): void {
+  identify(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
+    if (client.servers.length < MAX_LISTED_PER_CLIENT && !client.servers.includes(server)) client.servers = client.servers.concat(server);
     if (!client.addresses.includes(address)) client.addresses = this.#with(client.addresses, address, address.length);
     if (!client.principals.includes(principal)) client.principals = this.#with(client.principals, principal, textLength(principal));
     if (software !== null && !client.software.some(({ name, version }) => name === software.name && version === software.version))

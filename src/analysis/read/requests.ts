@@ -41,7 +41,7 @@ export const requests: Reader = {
     const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId));
     count(client, call);
     client.versions[apiVersion] = (client.versions[apiVersion] ?? 0) + 1;
-    counts.requests.identify(client, clientHostOf(connection), connection.principal ?? null, session.software);
+    counts.requests.identify(client, session.server, clientHostOf(connection), connection.principal ?? null, session.software);
   },
 
   DescribeConfigs({ origin, request }, cluster, counts = cluster) {

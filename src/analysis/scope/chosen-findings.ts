@@ -30,7 +30,7 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
     const { finding, cause } = linked;
     if (!scope.overlaps(finding.first, endOf(finding))) continue;
     const [stated, related] = [statedNames(finding), withAliases(relatedNames(finding), finding.about.brokers ?? [], scope)];
-    const verdicts = verdictsOn(finding, stated, related, scope, filter);
+    const verdicts = verdictsOn(finding, stated, related, matched, scope, filter);
     if (verdicts.includes('no')) continue;
     if (!verdicts.includes('open') || asked.has(cause)) asked.add(linked);
     else if (!tookPart(stated, related, matched)) continue;
@@ -46,7 +46,14 @@ function endOf({ first, last, until, harm }: Finding): PacketTime | null {
   return [until ?? null, waitEnd].reduce<PacketTime | null>((end, other) => (elapsed(end, other) > 0 ? other : end), last);
 }
 
-function verdictsOn({ first, proof, principal }: Finding, stated: Names, related: Names, scope: Scope, filter: Filter): Verdict[] {
+function verdictsOn(
+  { first, proof, principal }: Finding,
+  stated: Names,
+  related: Names,
+  matched: Names,
+  scope: Scope,
+  filter: Filter,
+): Verdict[] {
   const { head, error, options } = filter;
   const verdict = (isMet: boolean, isStated: boolean): Verdict => (isMet ? 'yes' : isStated ? 'no' : 'open');
   const verdicts: Verdict[] = [];
@@ -64,7 +71,11 @@ function verdictsOn({ first, proof, principal }: Finding, stated: Names, related
     );
   if ([first, proof].some((at) => at && scope.hasPacket(at))) return verdicts;
   if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
-  if (head.principal) verdicts.push(verdict(head.principal(principal ?? null), typeof principal === 'string'));
+  if (head.principal) {
+    // A finding without a principal matches if one of its clients logged in as that user.
+    const isMet = principal ? head.principal(principal) : some(related.clientIds, (id) => matched.clientIds.has(id));
+    verdicts.push(verdict(isMet, Boolean(principal) || stated.clientIds.size > 0));
+  }
   if (head.client) verdicts.push(verdict(some(related.clients, head.client), stated.clients.size > 0));
   if (head.server) verdicts.push(verdict([...related.servers].map(({ address }) => address).some(head.server), stated.servers.size > 0));
   if (error) verdicts.push(verdict(some(related.errors, error), stated.errors.size > 0));

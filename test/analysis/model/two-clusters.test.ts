@@ -1,7 +1,7 @@
 import test from 'ava';
 import { traffic } from '../../../src/index.ts';
 import { changed, connectionOnPort, endTxn, initProducerId } from '../group-lab.ts';
-import { captureOf, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
+import { captureOf, describe, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, commit, fetch, produce } from '../traffic-lab.ts';
 import * as transaction from '../transaction-lab.ts';
@@ -101,4 +101,10 @@ test('a client that writes each batch to two clusters duplicates nothing', async
   const [first, second] = [connectionOnPort('a', 0, { ...write(1, 0), takes: 2 }), connectionOnPort('a', 1, write(2, 50))];
   t.true((await codesIn(clusterA(0), clusterB(0), first, second)).includes('records-duplicated'));
   t.false((await codesIn(clusterA(0), clusterB(0), first, inB(second))).includes('records-duplicated'));
+});
+
+test('a client that floods one of two clusters with DescribeConfigs is said to concern that one', async (t) => {
+  const polls = Array.from({ length: 120 }, (_, index) => describe(1 + index / 10, 'topic:orders', []));
+  const findings = await findingsIn([clusterA(0), clusterB(0), inB(connectionOnPort('ui', 0, ...polls))]);
+  t.regex(findings.find(({ code }) => code === 'config-storm')?.text ?? '', /This concerns cluster "cluster-b"/);
 });

@@ -1,6 +1,7 @@
 import { message, plain } from '../../../contract/message.ts';
 import { MAX_LISTED_PER_CLIENT } from '../../../limits.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import { hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
@@ -18,7 +19,8 @@ export const configStorm: Rule = {
     routineWhen: 'The cluster is small enough not to notice.',
     action: "Lengthen the tool's refresh interval, or have it ask for fewer keys.",
   },
-  *find({ requests, capture }) {
+  *find(cluster) {
+    const { requests, capture } = cluster;
     const minutes = elapsed(capture.start, capture.end) / 60_000;
     for (const [clientId, client] of requests.configClients) {
       const { addresses: hosts, principals } = client;
@@ -36,7 +38,7 @@ export const configStorm: Rule = {
           message`${client.allKeys < client.resources ? 'nearly ' : ''}every request asked for all configs instead of naming keys`,
           hosts.length >= MAX_LISTED_PER_CLIENT && plain('further hosts were not counted'),
         ],
-        about: { clients },
+        about: { clients, ...(hasSeveralClusters(cluster) && { servers: client.servers }) },
         count: client.requests,
         first: client.first,
         last: client.last,
