@@ -5,15 +5,11 @@ import { firstError } from '../protocol/decode/first-error.ts';
 import { handshakeMechanism, isLastToken, readSaslToken, saslBytes } from '../protocol/decode/sasl.ts';
 import { NO_ENTRY } from '../protocol/decode/walk.ts';
 import { CREATE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../protocol/schema/api-keys.ts';
+import { apiSet } from '../protocol/schema/api-set.ts';
 import { TokenOwners } from './token-owners.ts';
 
 /** The APIs that show who logs in. The responses that create or list delegation tokens name their owners. */
-export const loginApis: ReadonlySet<number> = new Set([
-  SASL_HANDSHAKE,
-  SASL_AUTHENTICATE,
-  CREATE_DELEGATION_TOKEN,
-  DESCRIBE_DELEGATION_TOKEN,
-]);
+export const loginApis = apiSet([SASL_HANDSHAKE, SASL_AUTHENTICATE, CREATE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN]);
 
 /** The latest SASL authentication of a connection. */
 interface Authentication {

@@ -9,7 +9,9 @@ import type { Flow, PartitionLog } from '../model/traffic.ts';
 
 /** The compression types in a flow's bit set, such as `none` or `gzip,lz4`; null if the flow had no batch. */
 export function codecsText(codecs: number): string | null {
-  return [...compressionTypes].flatMap(([code, name]) => ((codecs >> code) & 1 ? name.toLowerCase() : [])).join() || null;
+  const names: string[] = [];
+  for (const [code, name] of compressionTypes) if ((codecs >> code) & 1) names.push(name.toLowerCase());
+  return names.join() || null;
 }
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */

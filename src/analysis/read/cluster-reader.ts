@@ -9,6 +9,7 @@ import type { ForeignProtocol } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
+import { apiSet } from '../../protocol/schema/api-set.ts';
 import { elapsed } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { QUICK_MILLIS, type Scope } from '../scope/scope.ts';
@@ -48,7 +49,7 @@ export class ClusterReader implements TrafficObserver {
     this.#hooks = new Hooks(this.#readers, this.#cluster);
     this.#duplicateHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
     this.#matcher = scope.filter && new Matcher(scope, filteredCounts);
-    this.apis = new Set(this.#hooks.byApi.keys());
+    this.apis = apiSet(this.#hooks.byApi.keys());
     this.followsMetadataLog = readers.some(({ metadataLog }) => metadataLog);
     const watch = readers.find((reader) => reader.watch)?.watch;
     if (watch) this.watchConnections = (watched) => watch(watched, this.#cluster);

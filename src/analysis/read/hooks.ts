@@ -11,6 +11,8 @@ export class Hooks {
   readonly byApi: ReadonlyMap<number, readonly Read[]>;
   readonly request: readonly NonNullable<Reader['request']>[];
   readonly call: readonly NonNullable<Reader['call']>[];
+  /** {@link byApi} as an array, which is faster to index. */
+  readonly #readsByKey: (readonly Read[] | undefined)[] = [];
   readonly #cluster: Cluster;
   readonly #counts: Counts;
   readonly #metadataLog: readonly Read[];
@@ -20,6 +22,7 @@ export class Hooks {
     this.#cluster = cluster;
     this.#counts = counts;
     this.byApi = readsByApi(readers);
+    for (const [apiKey, reads] of this.byApi) this.#readsByKey[apiKey] = reads;
     this.request = readers.flatMap(({ request }) => request ?? []);
     this.call = readers.flatMap(({ call }) => call ?? []);
     this.#metadataLog = readers.flatMap(({ metadataLog }) => (metadataLog as Read | undefined) ?? []);
@@ -29,7 +32,7 @@ export class Hooks {
   exchange(exchange: ReadExchange): void {
     const wellFormed = withoutMalformed(exchange);
     if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.#cluster);
-    const reads = this.byApi.get(exchange.origin.apiKey);
+    const reads = this.#readsByKey[exchange.origin.apiKey];
     if (reads === undefined) return;
     for (let i = 0; i < reads.length; i++) {
       const read = reads[i] as Read;

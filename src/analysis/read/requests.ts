@@ -1,5 +1,4 @@
 import { utf8Text } from '../../base/wire/text.ts';
-import { clientHostOf } from '../../contract/client-identity.ts';
 import { copyPosition, isLater, nanosBetween } from '../../pipeline/capture/packet.ts';
 import type { Call } from '../../pipeline/kafka/exchange.ts';
 import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-keys.ts';
@@ -41,7 +40,7 @@ export const requests: Reader = {
     const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId));
     count(client, call);
     client.versions[apiVersion] = (client.versions[apiVersion] ?? 0) + 1;
-    counts.requests.identify(client, session.server, clientHostOf(connection), connection.principal ?? null, session.software);
+    counts.requests.identify(client, session.server, session.clientHost, connection.principal ?? null, session.software);
   },
 
   DescribeConfigs({ origin, request }, cluster, counts = cluster) {

@@ -55,11 +55,13 @@ export class Session {
 
   readonly connection: KafkaConnection;
   readonly server: Server;
+  readonly clientHost: string;
   #sender: { readonly clientId: Uint8Array | null; readonly client: Client } | null = null;
 
   constructor(connection: KafkaConnection, server: Server) {
     this.connection = connection;
     this.server = server;
+    this.clientHost = clientHostOf(connection);
   }
 
   /** The capture shows that the client did not use SASL. */
@@ -73,7 +75,7 @@ export class Session {
     const { client: endpoint, principal = null } = connection;
     // Requests with the same client id share its bytes.
     if (this.#sender?.clientId !== clientId)
-      this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), clientHostOf(connection)) };
+      this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), this.clientHost) };
     return { client: this.#sender.client, endpoint, principal, server, apiKey, first, last };
   }
 

@@ -7,6 +7,7 @@ import type { Reason } from '../../pipeline/kafka/exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiKeysOf, apiNames, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { apiSet } from '../../protocol/schema/api-set.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
 import { type Entry, type MergeRule, mergeRules } from './step.ts';
@@ -38,7 +39,7 @@ const faults: ReadonlySet<Reason | null> = new Set([
   'malformed',
 ] as const);
 
-const routineApis = new Set([
+const routineApis = apiSet([
   ...runApis,
   ...lookupApis,
   ...setupApis,

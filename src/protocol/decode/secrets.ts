@@ -1,4 +1,5 @@
 import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/api-keys.ts';
+import { apiSet } from '../schema/api-set.ts';
 import { TOPIC, UNKNOWN_TYPE } from '../schema/enums.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
 import { findToken } from '../schema/sasl-tokens.ts';
@@ -21,7 +22,7 @@ const saslFields: readonly string[] = ['authBytes'];
 const NO_NODE = -1;
 
 /** APIs whose messages hold configs: CreateTopics, DescribeConfigs, AlterConfigs, IncrementalAlterConfigs. */
-export const configApis: ReadonlySet<number> = new Set([19, DESCRIBE_CONFIGS, 33, 44]);
+export const configApis = apiSet([19, DESCRIBE_CONFIGS, 33, 44]);
 
 /**
  * Tape indexes of the fields whose contents must not be shown; null if there are none. Null values are never hidden.

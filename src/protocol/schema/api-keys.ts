@@ -1,3 +1,4 @@
+import { apiSet } from './api-set.ts';
 import { codesOf } from './codes.ts';
 
 /** The keys of the APIs that the code refers to by name. */
@@ -24,18 +25,16 @@ export const FETCH_SNAPSHOT = 59;
 export const SHARE_FETCH = 78;
 
 /** APIs whose messages hold records. */
-export const recordApis: ReadonlySet<number> = new Set([PRODUCE, FETCH, FETCH_SNAPSHOT, SHARE_FETCH]);
+export const recordApis = apiSet([PRODUCE, FETCH, FETCH_SNAPSHOT, SHARE_FETCH]);
 
 /** APIs by which controllers and brokers fetch the metadata log from each other. */
-export const metadataLogApis: ReadonlySet<number> = new Set([FETCH, FETCH_SNAPSHOT]);
+export const metadataLogApis = apiSet([FETCH, FETCH_SNAPSHOT]);
 
 /** APIs that identify topics by id, in at least one version without the name. */
-export const topicIdApis: ReadonlySet<number> = new Set([
-  0, 1, 4, 6, 8, 9, 20, 28, 56, 68, 69, 73, 75, 76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92,
-]);
+export const topicIdApis = apiSet([0, 1, 4, 6, 8, 9, 20, 28, 56, 68, 69, 73, 75, 76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92]);
 
 /** APIs with a message that has both the id and the name of a topic. A test compares the list with the schemas. */
-export const topicNameApis: ReadonlySet<number> = new Set([METADATA, 4, 6, CREATE_TOPICS, 20, 69, 75, 77, 90, 91, 92]);
+export const topicNameApis = apiSet([METADATA, 4, 6, CREATE_TOPICS, 20, 69, 75, 77, 90, 91, 92]);
 
 /** The name and version ranges of a Kafka API. */
 export interface ApiFacts {
@@ -153,9 +152,10 @@ const rows: readonly (readonly [number, string, number, number | null, number | 
   [94, 'UnregisterController', 0, 0, 0],
 ];
 
-const factsByKey: ReadonlyMap<number, ApiFacts> = new Map(
-  rows.map(([key, name, lastVersion, flexibleFrom, minimumInKafka4]) => [key, { key, name, lastVersion, flexibleFrom, minimumInKafka4 }]),
-);
+/** An array, because it is read several times for each request. */
+const factsByKey: (ApiFacts | undefined)[] = [];
+for (const [key, name, lastVersion, flexibleFrom, minimumInKafka4] of rows)
+  factsByKey[key] = { key, name, lastVersion, flexibleFrom, minimumInKafka4 };
 
 /** Names of all APIs by key. */
 export const apiNames: ReadonlyMap<number, string> = new Map(rows.map(([key, name]) => [key, name]));
@@ -179,7 +179,7 @@ export function apiKeyNamed(text: string): number | null {
 
 /** The facts of an API; null for a key that no release up to 4.4 has. */
 export function apiFacts(key: number): ApiFacts | null {
-  return factsByKey.get(key) ?? null;
+  return factsByKey[key] ?? null;
 }
 
 /**
@@ -187,14 +187,14 @@ export function apiFacts(key: number): ApiFacts | null {
  * known one is. Null for an unknown API.
  */
 export function isFlexible(key: number, version: number): boolean | null {
-  const facts = factsByKey.get(key);
+  const facts = factsByKey[key];
   if (facts === undefined) return null;
   return facts.flexibleFrom !== null && version >= facts.flexibleFrom;
 }
 
 /** The keys of the APIs with these names. */
 export function apiKeysOf(...names: readonly string[]): ReadonlySet<number> {
-  return codesOf(apiNames, names);
+  return apiSet(codesOf(apiNames, names));
 }
 
 /** A broker responds to these before a login. */
