@@ -7,7 +7,7 @@ const traitWords: Readonly<Record<Trait, string>> = {
   errors: 'got errors',
   aborts: 'aborted transactions',
   'no-commit': 'did not commit',
-  'closed-without-leaving': 'did not leave its group',
+  'closed-without-leaving': 'disconnected without leaving its group',
   'stopped-early': 'neither wrote nor fetched',
   'read-again': 'read records again',
   restarted: 'restarted',

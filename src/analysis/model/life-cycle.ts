@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { apiKeysOf, FETCH } from '../../protocol/schema/api-keys.ts';
+import { apiSet } from '../../protocol/schema/api-set.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Origin } from './clients.ts';
 
@@ -12,7 +13,7 @@ const discoveryApis = apiKeysOf('Metadata', 'FindCoordinator');
  * A client that has sent only these has not yet begun its actual work. librdkafka closes its bootstrap connection after them, and opens
  * others.
  */
-export const preparingApis: ReadonlySet<number> = new Set([
+export const preparingApis = apiSet([
   ...handshakeApis,
   ...discoveryApis,
   ...apiKeysOf('InitProducerId', 'GetTelemetrySubscriptions', 'PushTelemetry'),
@@ -59,7 +60,7 @@ export class LifeCycle {
   lastClosing: Closing | null = null;
   /** The latest close after which the client had no connection. */
   lastDisconnect: PacketPosition | null = null;
-  /** Its latest request at the time when it last sent a LeaveGroup of unknown effect, or when bytes of a connection were last missing. */
+  /** A LeaveGroup may have been missed after this packet: one had an unknown effect, or bytes of a connection were missing. */
   mayHaveLeftAfter: PacketPosition | null = null;
   #hasStarted = false;
   /** The next request after the handshakes shows whether this is the first start, or whether this reconnect is a restart. */

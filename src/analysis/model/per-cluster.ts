@@ -12,7 +12,7 @@ interface Entry<Value> {
   /** The server that the value came from. */
   readonly server: Server | undefined;
   /** While that server's cluster is unknown, the entry belongs to the first known cluster that used it. */
-  usedBy: string | null;
+  assumedClusterId: string | null;
 }
 
 /** A single entry is stored without an array, because nearly all keys exist in only one cluster. */
@@ -22,8 +22,8 @@ type Entries<Value> = Entry<Value> | Entry<Value>[];
  * A bounded map whose keys are unique only within a cluster, as topic names, group ids and producer ids are. A server selects the cluster.
  *
  * The cluster id is not part of the key, because the capture may show it only later, or never. Instead, each value remembers its server,
- * and clusters are compared at each lookup. A server gets the value of its own cluster. If there is none, it gets the only value that may
- * be of its cluster; if several may be, it gets none. `undefined` stands for a server of unknown cluster.
+ * and clusters are compared at each lookup. A server gets the value of its own cluster, and servers of unknown cluster share one. If there
+ * is none, it gets the only value that may be of its cluster; if several may be, it gets none. `undefined` is a server of unknown cluster.
  */
 export class PerCluster<Key, Value> {
   readonly #entries: BoundedMap<Key, Entries<Value>>;
@@ -46,14 +46,14 @@ export class PerCluster<Key, Value> {
   /** The value of a key, which `create` makes if there is none. */
   ensure(server: Server | undefined, key: Key, create: () => Value): Value {
     const entry = this.#find(server, key);
-    if (entry === undefined) return this.#replace(key, undefined, { value: create(), server, usedBy: null });
-    if (entry.server !== server) entry.usedBy ??= this.#clusterOf(server);
+    if (entry === undefined) return this.#replace(key, undefined, { value: create(), server, assumedClusterId: null });
+    if (entry.server !== server) entry.assumedClusterId ??= this.#clusterOf(server);
     return entry.value;
   }
 
   set(server: Server | undefined, key: Key, value: Value): void {
     const entry = this.#find(server, key);
-    this.#replace(key, entry, { value, server, usedBy: entry ? this.#ownerOf(entry) : null });
+    this.#replace(key, entry, { value, server, assumedClusterId: entry ? this.#ownerOf(entry) : null });
   }
 
   delete(server: Server | undefined, key: Key): void {
@@ -62,7 +62,7 @@ export class PerCluster<Key, Value> {
     else this.#entries.set(key, others);
   }
 
-  /** The cluster in which a server means a key: its own, or if that is unknown, the cluster of the value that it gets. */
+  /** The cluster that a key belongs to for this server: the server's own or, if that is unknown, that of the value which the server gets. */
   clusterOf(server: Server | undefined, key: Key): string | null {
     const own = this.#clusterOf(server);
     const entry = own === null ? this.#find(server, key) : undefined;
@@ -104,8 +104,8 @@ export class PerCluster<Key, Value> {
     return listOf(this.#entries.get(key)).filter((each) => each !== entry);
   }
 
-  #ownerOf({ server, usedBy }: Entry<Value>): string | null {
-    return this.#clusterOf(server) ?? usedBy;
+  #ownerOf({ server, assumedClusterId }: Entry<Value>): string | null {
+    return this.#clusterOf(server) ?? assumedClusterId;
   }
 
   #clusterOf(server: Server | undefined): string | null {
