@@ -6,12 +6,12 @@ import type { ReadExchange, Reader } from './reader.ts';
 export const lifeCycles = {
   every(exchange, cluster) {
     const { origin, session } = exchange;
-    const connection = session.profiled.get(origin.client) ?? addConnection(exchange, cluster);
+    const connection = session.profiledOf(origin.client) ?? addConnection(exchange, cluster);
     connection?.profile.lifeCycle.requested(origin);
   },
 
   LeaveGroup({ origin, request, response, session }) {
-    if (request === null || response?.errorCode) session.profiled.get(origin.client)?.profile.lifeCycle.mayHaveLeft();
+    if (request === null || response?.errorCode) session.profiledOf(origin.client)?.profile.lifeCycle.mayHaveLeft();
   },
 
   gap({ profiled }) {

@@ -22,7 +22,7 @@ type Settings = { readonly [Key in SettingKey]?: string | number | null | undefi
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
 export const profileDetails = {
   every({ origin, decoded, session }, cluster) {
-    const connection = session.profiled.get(origin.client);
+    const connection = session.profiledOf(origin.client);
     if (connection === undefined) return;
     const { profile } = connection;
     const { apiKey } = origin;
@@ -103,7 +103,7 @@ function ofProfiled<Name extends Api>(
   read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, cluster: Cluster) => void,
 ): Read<Name> {
   return (exchange, cluster) => {
-    const connection = exchange.session.profiled.get(exchange.origin.client);
+    const connection = exchange.session.profiledOf(exchange.origin.client);
     if (connection !== undefined) read(exchange, connection, cluster);
   };
 }

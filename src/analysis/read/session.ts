@@ -43,6 +43,7 @@ export class Session {
   transitTime: TransitTime | null = null;
   /** Nearly always has one entry, but a proxy may forward the requests of several clients. */
   readonly profiled = new Map<Client, ProfiledConnection>();
+  #lastProfiled: ProfiledConnection | undefined;
   usesSasl = false;
   /** When the broker accepted the latest login, and how long it lasts (KIP-368); null if it doesn't expire. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;
@@ -67,6 +68,12 @@ export class Session {
   /** The capture shows that the client did not use SASL. */
   get hasNoLogin(): boolean {
     return this.connection.fromStart && !this.#mayHaveMissed && !this.usesSasl;
+  }
+
+  /** The entry of {@link profiled} for a client. Several readers ask for it in each exchange. */
+  profiledOf(client: Client): ProfiledConnection | undefined {
+    if (this.#lastProfiled?.profile.client !== client) this.#lastProfiled = this.profiled.get(client);
+    return this.#lastProfiled;
   }
 
   /** The origin of a request on this connection. */
