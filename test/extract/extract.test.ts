@@ -74,12 +74,12 @@ async function extracted(t: ExecutionContext, path: string, chosen: readonly Exc
 }
 
 /**
- * What an extract must tell as the capture does: all but packet numbers, what is counted over a whole capture, and why an answer is missing or how
- * long a request waited for its turn, which other exchanges tell.
+ * What an extract must tell as the capture does: all but packet numbers, what is counted over a whole capture, and what only other exchanges
+ * show: why an answer is missing, how long a request waited for its turn, and who logged in.
  */
 function told({ exchanges }: Found): string[] {
   const lines = exchanges.map(({ record }) => {
-    const { number, capture, stream, waited, requestFrame, responseFrame, ...rest } = record;
+    const { number, capture, stream, waited, principal, requestFrame, responseFrame, ...rest } = record;
     const places = [requestFrame, responseFrame].map((frame) => frame && [frame.time, frame.bytes, frame.streamOffset]);
     return JSON.stringify([{ ...rest, reason: rest.status === 'unanswered' ? undefined : rest.reason }, places]);
   });
@@ -95,6 +95,7 @@ for (const path of captures) {
   test(`${path}: any choice of exchanges is the same in an extract`, async (t) => {
     const whole = await dissected(path);
     const wholeWaits = waits(whole);
+    const principals = new Map(whole.exchanges.map(({ record }) => [record.id, record.principal]));
     await fc.assert(
       fc.asyncProperty(fc.infiniteStream(fc.boolean()), async (choice) => {
         const isChosen = choice[Symbol.iterator]();
@@ -108,6 +109,9 @@ for (const path of captures) {
         t.true(extract.gaps <= whole.gaps);
         // Only requests that were left out may be missing from a wait: an extract never makes one longer.
         for (const [id, millis] of waits(extract)) t.true(millis <= (wholeWaits.get(id) ?? 0), id);
+        // Without the login the principal is unknown, but never another one.
+        for (const { record } of extract.exchanges)
+          if (record.principal !== null) t.true(record.principal === principals.get(record.id), record.id);
       }),
       { numRuns: 3, seed: 15, examples: [[fc.stream(forever())]] },
     );

@@ -25,8 +25,9 @@ test('decoded frames are forgotten before they exceed MAX_MEMO_BYTES', (t) => {
 test('beyond MAX_REPEAT_BYTES a repeated exchange counts as new', (t) => {
   const repeats = new Repeats(false, new MemoryLimit(MAX_REPEAT_BYTES));
   const value = 'v'.repeat(30_000);
+  // Equal values are stored once, so each topic has its own.
   const isRemembered = (index: number) => {
-    const exchange = exchangeOf({ response: response(`topic${index}`, 1, value) });
+    const exchange = exchangeOf({ response: response(`topic${index}`, 1, `${index}${value}`) });
     repeats.add(exchange);
     return repeats.add(exchange).kind === 'repeat';
   };
