@@ -64,7 +64,7 @@ async function analyse({ captures, filter = null, redactor, read, onAnalysed }: 
   const { observer, report } = analysisPass(scope, filter ? readers : [...readers, charts], { ...allCountReaders, requests: [charts] });
   const record = await read({ ...pass, filter, observer, report });
   const show = (text: Message) => redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
-  const overview = overviewOf(observer.snapshot(record), activity, { captures, scope, show, showRow: (row) => redactor?.row(row) ?? row });
+  const overview = overviewOf(observer.finish(record), activity, { captures, scope, show, showRow: (row) => redactor?.row(row) ?? row });
   onAnalysed?.(scope);
   return { record, overview };
 }

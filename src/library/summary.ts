@@ -32,6 +32,6 @@ export function summaryAnswer(
   const pass = analysisPass(scope, allReaders, allCountReaders);
   return {
     ...pass,
-    rows: (record) => summaryRows(pass.observer.snapshot(record), record, { packets: new PacketNames(captures), showSecrets, scope }),
+    rows: (record) => summaryRows(pass.observer.finish(record), record, { packets: new PacketNames(captures), showSecrets, scope }),
   };
 }

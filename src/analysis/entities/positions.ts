@@ -18,7 +18,7 @@ export interface Reading {
 }
 
 /** Where a consumer is in a partition, on one connection. */
-export type FetchPosition = InPartition<Omit<StoredPosition, 'requested' | 'forgotten' | 'fetched'>> & Reading;
+export type FetchPosition = InPartition<Omit<StoredPosition, 'group' | 'requested' | 'forgotten' | 'fetched'>> & Reading;
 
 /** A member learned that its group has no committed offset in a partition. */
 export type GroupStart = InPartition<StoredStart> & Reading;
@@ -30,28 +30,9 @@ export const positionsOf = derived((cluster): FetchPosition[] => {
 });
 
 function resolvedPosition(cluster: Cluster, position: StoredPosition): FetchPosition {
-  const topic = topicAt(cluster, position.topic, position.origin.server);
-  return {
-    topic,
-    partition: topic.partition(position.partition),
-    group: groupOfReader(cluster, position),
-    origin: position.origin,
-    since: position.since,
-    behind: position.behind,
-    firstOffset: position.firstOffset,
-    offset: position.offset,
-    deliveredTo: position.deliveredTo,
-    furthest: position.furthest,
-    offsetsAgain: position.offsetsAgain,
-    reread: position.reread,
-    longestReread: position.longestReread,
-    wait: position.wait,
-    longestWait: position.longestWait,
-    reset: position.reset,
-    catchUps: position.catchUps,
-    longestPauseMillis: position.longestPauseMillis,
-    errorCode: position.errorCode,
-  };
+  const { origin, nameOrId, index } = position;
+  const topic = topicAt(cluster, nameOrId, origin.server);
+  return Object.assign(position, { topic, partition: topic.partition(index), group: groupOfReader(cluster, { origin, topic: nameOrId }) });
 }
 
 export function groupStartsOf(cluster: Cluster): GroupStart[] {

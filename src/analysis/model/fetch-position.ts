@@ -52,8 +52,13 @@ export interface OffsetReset {
 export class FetchPosition {
   /** The first Fetch of this partition on the connection. */
   readonly origin: Origin;
-  readonly topic: string;
-  readonly partition: number;
+  /** The topic, as the messages give it. */
+  readonly nameOrId: string;
+  readonly index: number;
+  /** entities/ sets these for each query. A copy of each position would nearly double their memory. */
+  topic: unknown = null;
+  partition: unknown = null;
+  group: unknown = null;
   firstOffset = -1;
   /** The high watermark minus the fetch offset, at each response with records; null if the consumer never got records. */
   behind: Gauge | null = null;
@@ -82,8 +87,8 @@ export class FetchPosition {
   constructor(origin: Origin, topic: string, partition: number, resolution: Resolution) {
     this.origin = origin;
     this.since = origin.first;
-    this.topic = topic;
-    this.partition = partition;
+    this.nameOrId = topic;
+    this.index = partition;
     this.#resolution = resolution;
   }
 

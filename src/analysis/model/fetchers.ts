@@ -6,7 +6,7 @@ import { type Client, type Origin, originText } from './clients.ts';
 import { FetchPosition, type SessionRun } from './fetch-position.ts';
 import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './series.ts';
-import { byPartition, candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
+import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import type { Fetched } from './traffic-events.ts';
 
 /** Empty responses at shorter intervals than this indicate a busy loop: client libraries wait 100 ms or more by default. */
@@ -68,7 +68,7 @@ export class Fetcher {
   }
 
   position(topic: string, partition: number): FetchPosition | undefined {
-    for (const each of candidates(this.positions.get(topic), partition)) if (each.partition === partition) return each;
+    for (const each of candidates(this.positions.get(topic), partition)) if (each.index === partition) return each;
     return undefined;
   }
 
@@ -160,7 +160,10 @@ export class Fetchers extends Store {
     if (known !== undefined) return known;
     if (!this.#positions.take(costOf(topic))) return null;
     const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
-    fetcher.positions.set(topic, withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, byPartition));
+    fetcher.positions.set(
+      topic,
+      withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index),
+    );
     return position;
   }
 }

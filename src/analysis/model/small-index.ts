@@ -29,7 +29,3 @@ export function withItem<Item>(index: SmallIndex<Item>, item: Item, keyOf: (item
   const items = candidates(index, keyOf(item)).concat([item]);
   return index instanceof Map ? index.set(keyOf(item), items) : indexOf(items, keyOf);
 }
-
-export function byPartition({ partition }: { readonly partition: number }): number {
-  return partition;
-}

@@ -108,7 +108,7 @@ interface Attempt {
 export class Traffic extends Store {
   readonly resolution = new Resolution();
   readonly #topics = new Map<string, TopicTraffic>();
-  readonly #retries = new Retries<Attempt>();
+  #retries = new Retries<Attempt>();
   readonly #splits = new Splits();
   readonly #flows = this.budget('Produce and Fetch results of further flows', MAX_FLOWS);
   readonly #partitions = this.budget('Produce and Fetch results of further partitions', MAX_TRAFFIC_PARTITIONS);
@@ -191,6 +191,11 @@ export class Traffic extends Store {
     if (outcome === 'accepted' || acks === 0) log.producer = origin;
     if (errorCode === 0) this.#appended(log, event);
     return isPart;
+  }
+
+  /** After this, a batch that is sent again would count twice. */
+  forgetAttempts(): void {
+    this.#retries = new Retries();
   }
 
   fetched(flow: Flow, event: Fetched): void {

@@ -62,6 +62,12 @@ export class ClusterReader implements TrafficObserver {
     return this.#cluster;
   }
 
+  /** The model after the last packet. It frees what only reading needs, to leave room for the rules: a tenth of a large model's memory. */
+  finish(record: SummaryRecord): Cluster {
+    this.#cluster.traffic.forgetAttempts();
+    return this.snapshot(record);
+  }
+
   /** Reports what the model dropped at its limits. */
   report(diagnostics: DiagnosticSink): void {
     for (const [what, count] of this.#scope.dropped) {
