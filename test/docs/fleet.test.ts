@@ -43,13 +43,16 @@ const declare = missingForSpark === null ? linuxTest.serial : test.skip;
 const why = missingForSpark === null ? '' : ` (skipped: ${missingForSpark})`;
 declare(`Spark makes the table that one run over the captures of each host makes, though a task was killed${why}`, async (t) => {
   t.true(existsSync(join(folder, 'killed')));
-  // Numbers of exchanges and connections, and offsets in these, count from where a run begins.
-  const exchanges = (database: string) => `(SELECT * EXCLUDE (number, stream) REPLACE (
+  // Numbers of exchanges and connections, and offsets in these, count from where a run begins. It may begin after a login.
+  const exchanges = (database: string) => `(SELECT * EXCLUDE (number, stream, principal) REPLACE (
     json_merge_patch(requestFrame, '{"streamOffset": null}') AS requestFrame,
     json_merge_patch(responseFrame, '{"streamOffset": null}') AS responseFrame) FROM ${database}.fleet WHERE type = 'exchange')`;
   const [one, many] = [exchanges('fleet'), exchanges('cluster')];
   const query = `ATTACH 'cluster.db'; SELECT 'only in one: ' || count(*) FROM ((${one} EXCEPT ALL ${many}) UNION ALL (${many} EXCEPT ALL ${one}))`;
   t.is(await printedBy('duckdb fleet.db -csv -noheader -c "$QUERY"', { QUERY: query }), 'only in one: 0');
+  const principals = `ATTACH 'cluster.db'; SELECT count(*) FILTER (task.principal IS DISTINCT FROM whole.principal), count(*) > 0
+    FROM cluster.fleet task JOIN fleet.fleet whole USING (id, capture) WHERE task.principal IS NOT NULL`;
+  t.is(await printedBy('duckdb fleet.db -csv -noheader -c "$QUERY"', { QUERY: principals }), '0,true', 'a known principal is the same');
 });
 
 declare(`Spark's table answers all questions as the other does${why}`, async (t) => {
