@@ -89,7 +89,7 @@ function wrongBrokerHint({ nodeId }: Broker, server: Server, wanted: string): Hi
   const asked = nodeId === null ? say.server(server) : say.node(nodeId);
   return {
     sentence: message`the request went to broker ${asked}, but only broker ${plain(wanted)} itself can describe its configs`,
-    ofRefusalRow: message`sent to broker ${asked}, but only broker ${plain(wanted)} can describe its configs`,
+    ofRefusalRow: message`asked of broker ${asked}: a broker tells of its own configs alone, so that ${plain(wanted)} must be asked itself`,
   };
 }
 
