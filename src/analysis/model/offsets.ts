@@ -101,6 +101,7 @@ export class Offsets extends PerClusterStore {
   /** By client and group. */
   readonly #nonMembers = this.perCluster<string, NonMemberClient>('admin clients of groups', MAX_COMMITTED_OFFSETS);
   readonly #resolution: Resolution;
+  #withoutKeys: readonly GroupOffset[] | null = null;
 
   constructor(limits: Limits, brokers: Brokers, resolution: Resolution) {
     super(limits, brokers);
@@ -108,7 +109,13 @@ export class Offsets extends PerClusterStore {
   }
 
   all(): Iterable<GroupOffset> {
-    return this.#offsets.values();
+    return this.#withoutKeys ?? this.#offsets.values();
+  }
+
+  /** Frees the keys by which events find their offset. No event may follow. */
+  forgetKeys(): void {
+    this.#withoutKeys = [...this.all()];
+    this.#offsets.clear();
   }
 
   committed(event: Commit, at = event.origin.last): void {

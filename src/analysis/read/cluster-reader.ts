@@ -62,9 +62,10 @@ export class ClusterReader implements TrafficObserver {
     return this.#cluster;
   }
 
-  /** The model after the last packet. It frees what only reading needs, to leave room for the rules: a tenth of a large model's memory. */
+  /** The model after the last packet. It frees what only reading needs, to leave room for the rules (test/hostile/many-partitions.ts). */
   finish(record: SummaryRecord): Cluster {
     this.#cluster.traffic.forgetAttempts();
+    this.#cluster.offsets.forgetKeys();
     return this.snapshot(record);
   }
 
