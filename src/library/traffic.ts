@@ -7,6 +7,7 @@ import { groupMembers } from '../analysis/read/groups.ts';
 import { partitionStates } from '../analysis/read/metadata.ts';
 import { produces } from '../analysis/read/produce.ts';
 import type { Reader } from '../analysis/read/reader.ts';
+import { shareDeliveries } from '../analysis/read/shares.ts';
 import { transactions } from '../analysis/read/transactions.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { sumOf } from '../base/collections.ts';
@@ -39,7 +40,7 @@ export interface TrafficAnswer extends Answer<TrafficRow> {
 /** Prepares one pass that gives the rows of `traffic`. Throws a `FilterError` for an invalid filter. */
 export function trafficAnswer(
   { filter: options = {} }: Pick<ReadSettings, 'filter'>,
-  readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers, transactions],
+  readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, shareDeliveries, groupMembers, transactions],
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
   const pass = analysisPass(scope, readers, trafficCountReaders);

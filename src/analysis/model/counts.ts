@@ -3,13 +3,14 @@ import type { Cluster } from './cluster.ts';
 import { Errors } from './errors.ts';
 import { Offsets } from './offsets.ts';
 import { Requests } from './requests.ts';
+import { Shares } from './shares.ts';
 import { Traffic } from './traffic.ts';
 
 /**
  * The stores that hold sums or latest values, from which no exchange can be taken out afterwards. The model has them for all exchanges. A
  * filter needs its own, in which the matching exchanges are counted a second time.
  */
-export type Counts = Pick<Cluster, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets'>;
+export type Counts = Pick<Cluster, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;
 
 /** Counts for a filter. They use the model's brokers and topics, and have their own limits. */
 export function emptyCounts(cluster: Cluster): Counts {
@@ -18,5 +19,6 @@ export function emptyCounts(cluster: Cluster): Counts {
   limits.priorityOf = (entry) => cluster.limits.priorityOf(entry);
   const traffic = new Traffic(limits, topics);
   const offsets = new Offsets(limits, brokers, traffic.resolution);
-  return { limits, requests: new Requests(limits), errors: new Errors(limits, brokers), traffic, offsets };
+  const shares = new Shares(limits, brokers);
+  return { limits, requests: new Requests(limits), errors: new Errors(limits, brokers), traffic, offsets, shares };
 }

@@ -4,12 +4,13 @@ import { fetchedVolumes } from './fetch.ts';
 import type { CountReaders } from './matcher.ts';
 import { produces } from './produce.ts';
 import { requests } from './requests.ts';
+import { shareDeliveries } from './shares.ts';
 
 // With a filter, these readers see a matching exchange twice: first for the model, and then for a filter's `Counts` (model/counts.ts).
 
 export const trafficCountReaders = {
-  volumes: [produces, fetchedVolumes],
-  offsets: [produces, fetchedVolumes, commits],
+  volumes: [produces, fetchedVolumes, shareDeliveries],
+  offsets: [produces, fetchedVolumes, commits, shareDeliveries],
 } satisfies CountReaders;
 
 export const allCountReaders = { ...trafficCountReaders, requests: [requests, errors] } satisfies CountReaders;

@@ -27,6 +27,7 @@ import type { Reader } from './reader.ts';
 import { replication } from './replication.ts';
 import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
+import { shareDeliveries } from './shares.ts';
 import { transactions } from './transactions.ts';
 
 /** All the readers that findings need. `described` is the reader of DescribeConfigs responses. */
@@ -51,6 +52,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   produces,
   fetches,
   commits,
+  shareDeliveries,
   groupMembers,
   transactions,
   exclusiveIds,

@@ -1,0 +1,46 @@
+import { maxOf, sumOf } from '../../base/collections.ts';
+import type { Client } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { DeliveryCounts, ShareEvent, ShareDelivery as StoredDelivery, ShareOffset as StoredOffset } from '../model/shares.ts';
+import { type Group, groupAt } from './groups.ts';
+import { type InPartition, inPartition } from './topics.ts';
+
+/** A fact about a partition of a share group, with entities in place of its names. */
+export type InShareGroup<Fact> = Omit<InPartition<Fact>, 'group'> & { readonly group: Group };
+
+/** What one client acquired and acknowledged in one partition of a share group. */
+export type ShareDelivery = InShareGroup<StoredDelivery> & { readonly client: Client };
+
+/** The start offset and the lag of a share group in one partition, as the broker first and last reported them. */
+export type ShareOffset = InShareGroup<StoredOffset>;
+
+export function inShareGroup<Event extends ShareEvent>(cluster: Cluster, event: Event): InShareGroup<Event> {
+  return { ...inPartition(cluster, event), group: groupAt(cluster, event.group, event.origin.server) };
+}
+
+/**
+ * One delivery for each share group, partition and client; a topic that was created again has separate ones. `shares` may be the counts of
+ * only those exchanges that match a filter.
+ */
+export function shareDeliveriesIn(cluster: Cluster, shares = cluster.shares): ShareDelivery[] {
+  return Array.from(shares.deliveries.values(), (delivery) => ({ ...inShareGroup(cluster, delivery), client: delivery.origin.client }));
+}
+
+/** One offset for each share group and partition. `shares` may be the store as it was at an earlier time. */
+export function shareOffsetsIn(cluster: Cluster, shares = cluster.shares): ShareOffset[] {
+  return Array.from(shares.offsets.values(), (offset) => inShareGroup(cluster, offset));
+}
+
+export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts {
+  const sum = (member: keyof DeliveryCounts) => sumOf(all, (each) => each[member]);
+  return {
+    acquired: sum('acquired'),
+    deliveredAgain: sum('deliveredAgain'),
+    accepted: sum('accepted'),
+    released: sum('released'),
+    rejected: sum('rejected'),
+    renewed: sum('renewed'),
+    refused: sum('refused'),
+    highestDeliveryCount: maxOf(all, (each) => each.highestDeliveryCount),
+  };
+}

@@ -1,0 +1,21 @@
+import { shareTransfersOf } from '../../protocol/decode/shares.ts';
+import type { Read, Reader } from './reader.ts';
+
+const countTransfers: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response }, cluster, { shares } = cluster) => {
+  const group = request?.groupId;
+  if (!group) return;
+  for (const transfer of shareTransfersOf(request, response))
+    shares.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer);
+};
+
+/** What the members of share groups acquire and acknowledge, and the lag that brokers report. */
+export const shareDeliveries: Reader = {
+  ShareFetch: countTransfers,
+  ShareAcknowledge: countTransfers,
+  DescribeShareGroupOffsets({ origin, response }, cluster, { shares } = cluster) {
+    for (const { groupId: group, topics } of response?.groups ?? [])
+      for (const { topicId: topic, partitions } of topics)
+        for (const { partitionIndex: partition, errorCode, startOffset, lag = -1 } of partitions)
+          if (errorCode === 0 && startOffset >= 0) shares.reported({ origin, group, topic, partition }, startOffset, lag < 0 ? null : lag);
+  },
+};
