@@ -78,6 +78,8 @@ export interface ExchangeFilter {
 export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink, 'closed'> {
   /** The APIs whose exchanges it receives. Records may be reduced to batch headers (`Frame.omittedBytes`), except in the metadata log. */
   readonly apis: ReadonlySet<number>;
+  /** Whether the next frame of this API must keep its records. */
+  readonly readsRecords?: ((apiKey: number) => boolean) | undefined;
   /** Whether it also receives the exchanges that fetch KRaft's metadata log. */
   readonly followsMetadataLog?: boolean;
   /** Whether it accepts huge DescribeConfigs responses in the unprintable, reduced form of `protocol/decode/deferred-configs.ts`. */

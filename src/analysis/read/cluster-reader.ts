@@ -24,6 +24,7 @@ import { Sessions } from './session.ts';
 export class ClusterReader implements TrafficObserver {
   readonly apis: ReadonlySet<number>;
   readonly followsMetadataLog: boolean;
+  readonly readsRecords: Reader['readsRecords'];
   readonly foldsConfigs = true;
   wantsDuplicates = false;
   /** Absent unless a reader needs TCP analysis, which costs time for each packet. */
@@ -51,6 +52,7 @@ export class ClusterReader implements TrafficObserver {
     this.#matcher = scope.filter && new Matcher(scope, filteredCounts);
     this.apis = apiSet(this.#hooks.byApi.keys());
     this.followsMetadataLog = readers.some(({ metadataLog }) => metadataLog);
+    this.readsRecords = readers.find((reader) => reader.readsRecords)?.readsRecords;
     const watch = readers.find((reader) => reader.watch)?.watch;
     if (watch) this.watchConnections = (watched) => watch(watched, this.#cluster);
   }

@@ -73,6 +73,8 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   readonly every?: Read;
   /** The reader also gets the messages that don't match their schema. Set this only if no finding depends on what it reads from them. */
   readonly readsMalformed?: true;
+  /** Whether the next frame of this API must keep its records, instead of only their batch headers. */
+  readonly readsRecords?: (apiKey: number) => boolean;
   /** Called when a request begins. `first` is valid only during the call. */
   readonly request?: (
     apiKey: number,
