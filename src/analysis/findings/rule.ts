@@ -74,6 +74,8 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   readonly text: Sentences;
   /** A sentence on why the capture can't show whether this is a problem. It is left out if the finding has harm or a cause. */
   readonly doubt?: Message | null;
+  /** Advice that replaces `docs.action`, where that doesn't fit this finding. */
+  readonly action?: string | undefined;
   readonly about: About;
   /** The keys of relevant broker and topic configs. Their values are added to the text if the capture has them. */
   readonly showValuesOf?: readonly string[];
