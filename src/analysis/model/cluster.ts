@@ -63,7 +63,7 @@ export class Cluster {
   readonly connections = new Connections(this.limits);
   readonly network = new Network();
   readonly bootstraps = new Bootstraps(this.limits, this.brokers);
-  readonly requests = new Requests(this.limits);
+  readonly requests = new Requests(this.limits, this.brokers);
   readonly errors = new Errors(this.limits, this.brokers);
   readonly logins = new Logins();
   readonly operations = new Operations(this.limits, this.brokers);

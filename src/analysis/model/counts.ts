@@ -20,5 +20,5 @@ export function emptyCounts(cluster: Cluster): Counts {
   const traffic = new Traffic(limits, topics);
   const offsets = new Offsets(limits, brokers, traffic.resolution);
   const shares = new Shares(limits, brokers);
-  return { limits, requests: new Requests(limits), errors: new Errors(limits, brokers), traffic, offsets, shares };
+  return { limits, requests: new Requests(limits, brokers), errors: new Errors(limits, brokers), traffic, offsets, shares };
 }

@@ -9,9 +9,10 @@ import {
   MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { Store, textLength } from './bounded.ts';
+import { textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
 import { type Origin, originText } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import { TimeHistogram } from './percentiles.ts';
 import type { Server } from './server.ts';
 
@@ -65,9 +66,12 @@ interface RequestOfVersion {
 const LISTED = 'addresses, principals and software of clients';
 
 /** Counts of requests: by API, by client id for DescribeConfigs, and for API versions that brokers reject. */
-export class Requests extends Store {
+export class Requests extends PerClusterStore {
   readonly apis = new Map<number, ApiStatistics>();
-  readonly configClients = this.map<string | null, ConfigClient>('clients of DescribeConfigs', MAX_SUMMARY_CLIENTS);
+  readonly #configClients = this.perCluster<string | null, readonly [id: string | null, ConfigClient]>(
+    'clients of DescribeConfigs',
+    MAX_SUMMARY_CLIENTS,
+  );
   readonly unsupported = this.list<RequestOfVersion & Pick<UnsupportedRow, 'outcome'>>(
     'requests in unsupported versions',
     MAX_SUMMARY_ROWS,
@@ -96,8 +100,13 @@ export class Requests extends Store {
     return api;
   }
 
-  ofConfigClient(id: string | null): ConfigClient {
-    return this.configClients.ensure(id, () => new ConfigClient());
+  /** Each client id, once for each cluster that it asked. */
+  get configClients() {
+    return [...this.#configClients.values()];
+  }
+
+  ofConfigClient(id: string | null, server?: Server): ConfigClient {
+    return this.#configClients.ensure(server, id, () => [id, new ConfigClient()])[1];
   }
 
   /** Adds an address, a principal and a software version to the lists of a client id. */

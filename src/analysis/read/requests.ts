@@ -14,7 +14,7 @@ export const requests: Reader = {
   readsMalformed: true,
   request(apiKey, clientId, first, session, cluster, counts = cluster) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId));
+    const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId), session.server);
     client.busiest.add(first);
     if (client.last === null || isLater(first, client.last)) client.last = copyPosition(first);
     if (client.first === null || isLater(client.first, first)) client.first = copyPosition(first);
@@ -37,7 +37,7 @@ export const requests: Reader = {
     }
     if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, cluster, counts);
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId));
+    const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId), session.server);
     count(client, call);
     client.versions[apiVersion] = (client.versions[apiVersion] ?? 0) + 1;
     counts.requests.identify(client, session.server, session.clientHost, connection.principal ?? null, session.software);
@@ -45,7 +45,7 @@ export const requests: Reader = {
 
   DescribeConfigs({ origin, request }, cluster, counts = cluster) {
     if (request === null) return;
-    const client = counts.requests.ofConfigClient(origin.client.id);
+    const client = counts.requests.ofConfigClient(origin.client.id, origin.server);
     client.decoded++;
     for (const { configurationKeys } of request.resources) {
       client.resources++;
