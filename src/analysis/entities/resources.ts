@@ -1,5 +1,6 @@
 import { indexed, unique } from '../../base/collections.ts';
-import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ConfigChange, ConfigResource } from '../model/configs/facts.ts';
 import type { NamedResource } from '../model/errors.ts';
@@ -22,9 +23,10 @@ export function resourceAt(cluster: Cluster, resource: NamedResource, server: Se
   return resource.typeName === 'GROUP' ? groupAt(cluster, resource.name, server) : resource;
 }
 
-export function namedResource(resource: AnyResource): NamedResource {
+export function namedResource(resource: AnyResource | Resource): NamedResource {
   if (resource instanceof Topic) return { typeName: 'TOPIC', name: resource.name };
-  return resource instanceof Group ? { typeName: 'GROUP', name: resource.id } : resource;
+  if (resource instanceof Group) return { typeName: 'GROUP', name: resource.id };
+  return 'type' in resource ? { typeName: codeName(resourceTypes, resource.type), name: resource.name } : resource;
 }
 
 /** The topic that has these configs. The resource must be a topic. */

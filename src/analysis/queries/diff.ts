@@ -11,7 +11,7 @@ import { compareTimes } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
 import type { ConfigEntry } from '../model/configs/config-set.ts';
-import type { ConfigChange, ConfigResource, Description } from '../model/configs/facts.ts';
+import { type ConfigChange, type ConfigResource, type Description, mayHaveEffect } from '../model/configs/facts.ts';
 import { ownSource } from '../model/configs/values.ts';
 import type { Server } from '../model/server.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
@@ -133,9 +133,8 @@ function outdatedIn(side: Side): string[] {
   if (side.side.kind === 'server') return [];
   const isOfSide = ({ resource, server, notAfter }: ConfigChange) => includes(side, resource, server, notAfter);
   return chosenChanges(side.scope).flatMap((change) => {
-    const { resource, key, effect, op, next, shownAt } = change;
-    if (effect === 'none' || effect === 'not-applied' || op === 'CREATE' || !isOfSide(change) || (next !== null && isOfSide(next)))
-      return [];
+    const { resource, key, op, next, shownAt } = change;
+    if (!mayHaveEffect(change) || op === 'CREATE' || !isOfSide(change) || (next !== null && isOfSide(next))) return [];
     const isRead = shownAt !== null && includes(side, resource, change.server, shownAt) && side.scope.overlaps(shownAt);
     return isRead ? [] : [`${resource.type} ${resource.name} ${key}`];
   });

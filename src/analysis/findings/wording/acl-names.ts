@@ -1,5 +1,5 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
-import type { MissingAcl } from '../../inference/requests/acls.ts';
+import type { MissingAcl } from '../../inference/requests/acl-decisions.ts';
 import * as say from '../say.ts';
 
 /** `topic "orders"`, `the cluster` */

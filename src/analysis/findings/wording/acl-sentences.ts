@@ -24,12 +24,6 @@ import { aclResourceMessage } from './acl-names.ts';
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & { readonly failure: Failure; readonly access: Access };
 
-export interface AclExplanation {
-  readonly sentences: Sentences;
-  /** The ACL that the sentences name. */
-  readonly acl?: Acl | undefined;
-}
-
 /** Null where the resource's name isn't known. */
 export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
   const access = refusedAccess(cluster, failure);
@@ -38,8 +32,8 @@ export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
   return { ...authorize(accessControlAt(cluster, server).aclsOn(access, { at: first }), access), failure, access };
 }
 
-/** Names the ACL that decided the request, or else the closest ACL and why it did not match. No sentences if the capture shows no ACLs. */
-export function explainRefusal(cluster: Cluster, refusal: Refusal): AclExplanation {
+/** The `acl` that decided the request, or else the closest one, with sentences on why. No sentences if the capture shows no ACLs. */
+export function explainRefusal(cluster: Cluster, refusal: Refusal): { readonly sentences: Sentences; readonly acl?: Acl | undefined } {
   const { outcome, acl } = refusal;
   if (acl === undefined) return explainNoMatch(cluster, refusal);
   if (outcome === 'denied') return { acl, sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`] };
@@ -60,7 +54,7 @@ function whyAllowFailed(cluster: Cluster, { failure: { origin, latest }, access 
     : message`the capture shows only some of the ACLs, so a DENY may override it`;
 }
 
-function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access }: Refusal): AclExplanation {
+function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access }: Refusal) {
   const { acls } = accessControlAt(cluster, origin.server);
   if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
   const allows = acls.entriesAt({ at: origin.first }).filter(({ permission }) => permission === 'ALLOW');

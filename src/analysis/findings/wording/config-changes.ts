@@ -86,6 +86,16 @@ export function keysInShort(items: readonly WithKey[]): Message {
   return length === 1 ? keysMessage(items) : say.counted(length, 'config');
 }
 
+/** `retention.ms and segment.ms of topic "orders"` */
+export function configsMessage(changes: readonly ConfigChange[]): Message {
+  return message`${keysMessage(changes)} of ${resourcesMessage(changes)}`;
+}
+
+/** For titles: `2 configs of 10 topics`. */
+export function configsInShort(changes: readonly ConfigChange[]): Message {
+  return message`${keysInShort(changes)} of ${resourcesInShort(changes)}`;
+}
+
 /** The subject of a sentence about a change. It ends in "probably" if no response confirms the request. */
 export function authorMessage({ by }: ConfigChange): Message {
   if (by === null) return plain('somebody whose request was not seen');
@@ -105,7 +115,7 @@ export function verbOf(changes: readonly ConfigChange[]) {
 /** `client "ops" changed retention.ms of topic "orders" from 7 days to 1 hour` */
 export function changeMessage(change: ConfigChange): Message {
   const unconfirmed = unconfirmedSentence(change);
-  const action = message`${verbOf([change])} ${say.configKey(change.key)} of ${resourcesMessage([change])}${valuesMessage(change)}`;
+  const action = message`${verbOf([change])} ${configsMessage([change])}${valuesMessage(change)}`;
   return message`${authorMessage(change)} ${action}${unconfirmed ? message` (${unconfirmed})` : ''}`;
 }
 
@@ -159,5 +169,5 @@ export function repeatsAction(changes: Changes): Message {
   const verb = deletes === 0 ? 'set' : deletes === changes.length ? 'deleted' : 'set or deleted';
   const requests = unique(changes, ({ at }) => at).length;
   const times = requests > 1 ? message` ${say.times(requests)}` : '';
-  return message`${verb} ${keysMessage(changes)} of ${resourcesMessage(changes)}${times}, but nothing changed`;
+  return message`${verb} ${configsMessage(changes)}${times}, but nothing changed`;
 }

@@ -4,6 +4,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Operation } from '../../entities/operations.ts';
 import type { AnyResource } from '../../entities/resources.ts';
 import { spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
@@ -17,13 +18,8 @@ const MAX_DESCRIBED = 4;
 
 /** One finding for the operations of each combination of client, principal, API and cluster. */
 export function operationFindings(cluster: Cluster, operations: readonly Operation[]): Finding[] {
-  const senderOf = ({ origin: { client, principal, apiKey, server } }: Operation) => [
-    client.serial,
-    principal,
-    apiKey,
-    clusterIdOf(cluster, server),
-  ];
-  return grouped(operations, senderOf).map(operationFinding);
+  const senderOf = ({ client, principal, apiKey, server }: Origin) => [client.serial, principal, apiKey, clusterIdOf(cluster, server)];
+  return grouped(operations, ({ origin }) => senderOf(origin)).map(operationFinding);
 }
 
 /** The finding for operations of one client in one cluster. */

@@ -8,17 +8,11 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 
-export interface QuotaExplanation {
-  readonly sentences: Sentences;
-  /** The quotas that the sentences name. */
-  readonly quotas: readonly Quota[];
-}
-
 /**
- * Names the quota that applied to a throttled client, or else the closest quota and why it did not apply. No sentences if the capture shows
- * no quotas.
+ * Sentences on the quota that applied to a throttled client, or else on the closest one, and the `quotas` that they name. No sentences if
+ * the capture shows no quotas.
  */
-export function explainThrottle(cluster: Cluster, failure: Failure): QuotaExplanation {
+export function explainThrottle(cluster: Cluster, failure: Failure): { readonly sentences: Sentences; readonly quotas: readonly Quota[] } {
   const { origin } = failure;
   const keys = quotaKeysOf(origin.apiKey);
   const [[quota, overridden] = [], [alternative] = []] = keys
@@ -40,7 +34,7 @@ export function explainThrottle(cluster: Cluster, failure: Failure): QuotaExplan
   };
 }
 
-function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly string[]): QuotaExplanation {
+function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly string[]) {
   const { quotas } = accessControlAt(cluster, origin.server);
   if (quotas.targets.length + quotas.listings.length === 0) return { sentences: [], quotas: [] };
   const client = quotaClientOf(cluster, origin);

@@ -9,7 +9,7 @@ import { topicOfConfig } from '../../entities/resources.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../../model/configs/causes.ts';
-import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS } from '../../model/configs/facts.ts';
+import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect } from '../../model/configs/facts.ts';
 import type { ConfigValue } from '../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { blamedChanges, fixingChanges } from '../requests/blame.ts';
@@ -19,7 +19,7 @@ import type { Changes } from './batches.ts';
 export const alterations = derived((cluster) =>
   cluster.configs.changes().filter((change) => {
     const { by, op, effect, inherited, from, to, at, previous, next } = change;
-    if (op === 'CREATE' || effect === 'none' || effect === 'not-applied' || inherited.length > 0) return false;
+    if (op === 'CREATE' || !mayHaveEffect(change) || inherited.length > 0) return false;
     if (by !== null) return true;
     if (isOnlyDisagreement(change, cluster)) return false;
     const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);

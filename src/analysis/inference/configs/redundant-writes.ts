@@ -1,10 +1,9 @@
 import { grouped } from '../../../base/collections.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
 import { isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { isAccepted, isCreation, replacesAll } from '../../model/configs/causes.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
-import type { Changes } from './batches.ts';
+import { type Changes, originOf } from './batches.ts';
 
 /** Whether the capture shows which overrides a resource had before a write. */
 export function hasKnownOverrides({ resource, first, server }: ConfigWrite, { configs }: Cluster): boolean {
@@ -25,5 +24,5 @@ export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], cluster: Cluster): Changes[] {
   const redundant = changes.filter(({ by }) => redundantWrites(cluster).has(by));
-  return grouped(redundant, ({ by, resource, server }) => [clusterIdOf(cluster, server), by?.client.serial, by?.principal, resource.type]);
+  return grouped(redundant, (change) => [originOf(cluster, change), change.by?.principal]);
 }

@@ -1,15 +1,46 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../protocol/schema/acls.ts';
+import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
+import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
-import type { Failure } from '../../entities/failures.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
-import { missingAcl } from './acls.ts';
 import { hadAccess } from './earlier-use.ts';
 
 /** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
 export type AclEffect = 'denied' | 'revoked' | 'first-acl';
+
+export interface MissingAcl {
+  readonly operation: string;
+  readonly typeName: string;
+  /** Null where neither request nor response names the resource. */
+  readonly name: string | null;
+}
+
+function requesterAndTopic({ origin: { principal, client }, topic }: Failure): string {
+  return `${principal ?? client.serial} ${topic?.serial}`;
+}
+
+/** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
+const knownMissing = derived(
+  (cluster) => new Set(failuresOf(cluster).flatMap((each) => (each.code === UNKNOWN_TOPIC ? requesterAndTopic(each) : []))),
+);
+
+/** The ACL that a failed request needed; null for other errors. */
+export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | null {
+  const { origin, code, resource, details } = failure;
+  const wouldCreate = details.mayCreate && knownMissing(cluster).has(requesterAndTopic(failure));
+  // `TransactionMarkerChannelManager` has this client id.
+  const isBroker = origin.client.nodeId !== null || origin.client.id?.endsWith('-txn-marker-sender');
+  const required = requiredAcl(origin.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');
+  if (required === null) return null;
+  const { operation, resourceType: typeName } = required;
+  const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
+  if (resource?.typeName !== typeName) return { operation, typeName, name: ofRequest[typeName] };
+  return { operation, typeName, name: failure.topic?.name ?? resource.name };
+}
 
 /** The access that a refused request needed; null for other errors, and if the resource's name is unknown. */
 export function refusedAccess(cluster: Cluster, failure: Failure): Access | null {

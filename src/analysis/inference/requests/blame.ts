@@ -10,7 +10,7 @@ import { topicOfConfig } from '../../entities/resources.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import type { ConfigChange } from '../../model/configs/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../model/configs/facts.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
@@ -181,15 +181,7 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
   const all = new Map<CausingChange['change'] | null | undefined, CausingChange>();
   for (const change of cluster.configs.changes()) {
     const key = change.resource.type === BROKER ? topicKeyOf(change.key) : change.key;
-    if (
-      key === null ||
-      !mechanisms.has(key) ||
-      change.inherited.length > 0 ||
-      change.op === 'CREATE' ||
-      change.effect === 'none' ||
-      change.effect === 'not-applied'
-    )
-      continue;
+    if (key === null || !mechanisms.has(key) || change.inherited.length > 0 || change.op === 'CREATE' || !mayHaveEffect(change)) continue;
     all.set(change, {
       change,
       origin: change.by,

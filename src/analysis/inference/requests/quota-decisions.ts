@@ -13,7 +13,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { secondsOf } from '../../model/series.ts';
 
-export const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
+const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
 /** A broker measures a rate over 10 to 11 s (`quota.window.num`). */
 const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */

@@ -124,3 +124,8 @@ export interface ConfigChange {
   previous: ConfigChange | null;
   next: ConfigChange | null;
 }
+
+/** Whether a change altered the config, or may have. */
+export function mayHaveEffect({ effect }: ConfigChange): boolean {
+  return effect === 'changed' || effect === 'unknown';
+}

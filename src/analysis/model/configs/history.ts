@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { grouped, indexed } from '../../../base/collections.ts';
 import type { ConfigEffect } from '../../../contract/rows.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
@@ -10,7 +10,7 @@ import type { Brokers } from '../brokers.ts';
 import type { Server } from '../server.ts';
 import { Causes, countUntil, isAccepted, isCreation } from './causes.ts';
 import { Defaults } from './defaults.ts';
-import type { ConfigChange, ConfigResource } from './facts.ts';
+import { type ConfigChange, type ConfigResource, mayHaveEffect } from './facts.ts';
 import { replay } from './replay.ts';
 import { SecretClassifier } from './secret-classifier.ts';
 import { ConfigServers } from './servers.ts';
@@ -81,9 +81,8 @@ export class ConfigHistory {
   #changesOf(key: string): ReadonlyMap<string, readonly ConfigChange[]> {
     let byResource = this.#byKey.get(key);
     if (byResource === undefined) {
-      const idOf = ({ resource }: ConfigChange) => `${resource.type} ${resource.name}`;
       const changes = this.changes.filter((change) => change.key === key && change.effect !== 'not-applied');
-      byResource = new Map(grouped(changes, idOf).map((group) => [idOf(group[0]), group]));
+      byResource = indexed(changes, ({ resource }) => `${resource.type} ${resource.name}`);
       this.#byKey.set(key, byResource);
     }
     return byResource;
@@ -99,7 +98,7 @@ export class ConfigHistory {
       change.isSecret ||= this.secrecy.isSecret(change.resource.type, change.key);
       change.effect = isIgnored && change.to.isSet ? 'not-applied' : effectOf(change);
       change.previous = previous;
-      if (change.effect === 'none' || change.effect === 'not-applied') continue;
+      if (!mayHaveEffect(change)) continue;
       if (previous !== null) [previous.next, change.isUndo] = [change, undoes(change, previous)];
       previous = change;
     }

@@ -9,6 +9,7 @@ import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import {
+  configsMessage,
   keysMessage,
   repeatsAction,
   resourcesMessage,
@@ -24,7 +25,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { compareTimes, isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { isAccepted, isCreation } from '../../model/configs/causes.ts';
-import type { ConfigChange } from '../../model/configs/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../model/configs/facts.ts';
 import type { ConfigValue } from '../../model/configs/values.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
@@ -71,9 +72,10 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
       by: first.by,
       isHarmful: harmful.has(first),
       message: () => describe(changes),
-      label: () => changeLabel(changes),
+      label: () => message`${keysMessage(changes)}${resultOf(changes, [])}, ${resourcesMessage(changes)}`,
     };
   };
+  const changeMessage = (alike: Changes) => message`${verbOf(alike)} ${configsMessage(alike)}${resultOf(alike, plain(' to the default'))}`;
   const problems = new Set(findings.flatMap(({ severity, at }) => (severity === 'problem' ? [at?.number] : [])));
   const events: Event[] = [
     ...grouped(effective, identity).map((alike) => eventOf(alike, changeMessage)),
@@ -113,31 +115,21 @@ function senderName(context: OverviewContext, by: Origin): string {
   return broker?.servers.some((server) => server.host === host) ? context.brokerLabel(broker).name : context.text(say.actor(by));
 }
 
-/** `retention.ms from 7 days to 1 hour, topic "orders"` */
-function changeLabel(changes: Changes): Message {
-  const [first] = changes;
-  const isOneKey = changes.every(({ key }) => key === first.key);
-  const values = first.effect === 'none' ? plain(' unchanged') : isOneKey ? valuesMessage(first) : [];
-  const note = first.effect === 'not-applied' ? ', with no effect' : '';
-  return message`${keysMessage(changes)}${values}${note}, ${resourcesMessage(changes)}`;
-}
-
 /**
- * `changed retention.ms of topic "orders" from 7 days to 1 hour`. Changes of different keys are grouped only if they are deletions of keys
- * that may never have been set.
+ * `from 7 days to 1 hour`, with the leading space. Changes of different keys are grouped only if they are deletions of keys that may never
+ * have been set; they get `ofSeveralKeys`.
  */
-function changeMessage(alike: Changes): Message {
-  const [change] = alike;
-  const note = change.effect === 'not-applied' ? ', with no effect' : '';
-  const values = alike.every(({ key }) => key === change.key) ? valuesMessage(change) : plain(' to the default');
-  return message`${verbOf(alike)} ${keysMessage(alike)} of ${resourcesMessage(alike)}${values}${note}`;
+function resultOf(alike: Changes, ofSeveralKeys: Message): Message {
+  const [first] = alike;
+  const values = alike.every(({ key }) => key === first.key) ? valuesMessage(first) : ofSeveralKeys;
+  return message`${first.effect === 'none' ? ' unchanged' : values}${first.effect === 'not-applied' ? ', with no effect' : ''}`;
 }
 
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
 export function configLanes(context: OverviewContext): Lane[] {
   const { cluster, axis } = context;
   if (axis.edges.length === 0) return [];
-  const hasEffect = ({ effect, op }: ConfigChange) => op !== 'CREATE' && (effect === 'changed' || effect === 'unknown');
+  const hasEffect = (change: ConfigChange) => change.op !== 'CREATE' && mayHaveEffect(change);
   const histories = grouped(cluster.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
     cluster.configs.history.servers.clusterOf(server),
     resource.type,

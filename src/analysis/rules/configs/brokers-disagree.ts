@@ -5,7 +5,6 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
-import type { Topic } from '../../entities/topics.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
@@ -29,8 +28,7 @@ export const brokersDisagree: Rule = {
   },
   *find(cluster) {
     const all = [...cluster.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreements(cluster, resource)]);
-    const identity = ({ key, sides }: Disagreement) => [sides[0].broker.clusterId, key, sides.map(({ entry }) => entry.value).sort()];
-    for (const alike of grouped(all, identity)) {
+    for (const alike of grouped(all, ({ key, sides }) => [sides[0].broker.clusterId, key, sides.map(({ entry }) => entry.value).sort()])) {
       const [{ resource, topic, key, sides }] = alike;
       const [one, other] = sides;
       const topics = alike.map(({ topic }) => topic);
@@ -55,14 +53,8 @@ export const brokersDisagree: Rule = {
 /** A period in which one broker reported one value. `isOnly` means that the broker never reported another value. */
 type BrokerRun = Run & { readonly broker: Broker; readonly server: Server; readonly isOnly: boolean };
 
-interface Disagreement {
-  readonly resource: ConfigResource;
-  readonly topic: Topic;
-  readonly key: string;
-  readonly sides: readonly [BrokerRun, BrokerRun];
-}
-
-function* disagreements(cluster: Cluster, resource: ConfigResource): Generator<Disagreement> {
+/** The configs of a topic on which brokers disagree, each with the runs of two such brokers. */
+function* disagreements(cluster: Cluster, resource: ConfigResource) {
   const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));
   if (keys.size === 0) return;
   const byBroker = [...descriptionsByBroker(cluster, resource)];
@@ -86,7 +78,8 @@ function* disagreements(cluster: Cluster, resource: ConfigResource): Generator<D
       );
     const one = runs.find(opponentOf);
     const other = one && opponentOf(one);
-    if (one && other) yield { resource, topic: topicOfConfig(cluster, { resource, server: one.server }), key, sides: [one, other] };
+    if (one && other)
+      yield { resource, topic: topicOfConfig(cluster, { resource, server: one.server }), key, sides: [one, other] as const };
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { authorMessage, keysInShort, repeatsAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { authorMessage, configsInShort, repeatsAction } from '../../findings/wording/config-changes.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
 import { changeFinding } from './shared/change-finding.ts';
@@ -22,7 +22,7 @@ export const changeRedundant: Rule = {
       const respelled = changes.find(isRespelled);
       yield {
         ...finding,
-        title: message`writing ${keysInShort(changes)} of ${resourcesInShort(changes)} changed nothing`,
+        title: message`writing ${configsInShort(changes)} changed nothing`,
         text: [
           message`${authorMessage(changes[0])} ${repeatsAction(changes)}`,
           reasonOf(changes),

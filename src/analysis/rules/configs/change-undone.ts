@@ -1,18 +1,16 @@
 import { grouped, maxOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
   authorMessage,
-  keysInShort,
-  keysMessage,
-  resourcesInShort,
-  resourcesMessage,
+  configsInShort,
+  configsMessage,
   unconfirmedSentence,
   valuesMessage,
   verbOf,
 } from '../../findings/wording/config-changes.ts';
+import { originOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/config-harm.ts';
 import { elapsed } from '../../instants.ts';
 import { changeFinding } from './shared/change-finding.ts';
@@ -28,13 +26,7 @@ export const changeUndone: Rule = {
       'state.',
   },
   *find(cluster) {
-    const byClients = grouped(conflictingWrites(cluster), ([one, other]) => [
-      clusterIdOf(cluster, one.server),
-      one.by?.client.serial,
-      other?.by?.client.serial,
-      one.resource.type,
-    ]);
-    for (const conflicts of byClients) {
+    for (const conflicts of grouped(conflictingWrites(cluster), ([one, other]) => [originOf(cluster, one), other?.by?.client.serial])) {
       const [original, undo = original] = conflicts[0];
       const changes = conflicts.flat();
       const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));
@@ -42,9 +34,9 @@ export const changeUndone: Rule = {
       const delay = say.duration(elapsed(original.at, undo.at));
       yield {
         ...changeFinding(cluster, changes),
-        title: message`two clients keep overwriting ${keysInShort(changes)} of ${resourcesInShort(changes)}`,
+        title: message`two clients keep overwriting ${configsInShort(changes)}`,
         text: [
-          message`${authorMessage(original)} ${verbOf([original])} ${keysMessage(changes)} of ${resourcesMessage(changes)}${values}`,
+          message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
           message`${authorMessage(undo)} undid that client's changes ${say.times(count)}, the first time after ${delay}`,
           unconfirmedSentence(original) ?? unconfirmedSentence(undo),
         ],

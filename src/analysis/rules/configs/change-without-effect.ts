@@ -2,20 +2,20 @@ import { grouped } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { configKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
-import { clusterIdOf, isOneCluster } from '../../entities/brokers.ts';
+import { isOneCluster } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
   authorMessage,
+  configsInShort,
+  configsMessage,
   keysInShort,
-  keysMessage,
   resourcesInShort,
-  resourcesMessage,
   unconfirmedSentence,
   valueMessage,
 } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import type { Changes } from '../../inference/configs/batches.ts';
+import { type Changes, originOf } from '../../inference/configs/batches.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ConfigChange, LOOK_BACK } from '../../model/configs/facts.ts';
@@ -38,18 +38,10 @@ export const changeWithoutEffect: Rule = {
   },
   *find(cluster) {
     const all = cluster.configs.changes();
-    const notApplied = grouped(
-      all.filter(({ effect }) => effect === 'not-applied'),
-      ({ by, resource, key, from, to, server }) => [
-        clusterIdOf(cluster, server),
-        by?.client.serial,
-        resource.type,
-        key,
-        misplacedText(resource.type, key) ?? from.value,
-        to.isSet,
-      ],
-    );
-    for (const changes of notApplied) {
+    const alike = (changes: readonly ConfigChange[], identity: (change: ConfigChange, misplaced: string | null) => unknown) =>
+      grouped(changes, (change) => [originOf(cluster, change), identity(change, misplacedText(change.resource.type, change.key))]);
+    const notApplied = all.filter(({ effect }) => effect === 'not-applied');
+    for (const changes of alike(notApplied, ({ key, from, to }, misplaced) => [key, misplaced ?? from.value, to.isSet])) {
       const [{ by, contradictedAt }] = changes;
       yield {
         ...changeFinding(cluster, changes),
@@ -58,16 +50,9 @@ export const changeWithoutEffect: Rule = {
         harm: by === null ? null : { kind: 'failed', count: changes.length },
       };
     }
-    const missing = grouped(
-      all.filter((change) => isMissing(change, cluster) && replicasAfter(change, cluster) === null),
-      ({ by, resource, key, server }) => [
-        clusterIdOf(cluster, server),
-        by?.client.serial,
-        resource.type,
-        misplacedText(resource.type, key),
-      ],
-    );
-    for (const changes of missing) yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
+    const missing = all.filter((change) => isMissing(change, cluster) && replicasAfter(change, cluster) === null);
+    for (const changes of alike(missing, (_, misplaced) => misplaced))
+      yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
   },
 };
 
@@ -102,7 +87,7 @@ function describeContradicted(changes: Changes) {
   const old = from.value === null || isSecret ? plain('as before') : sourcedMessage(resource, key, from, null, to.value);
   const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
   return {
-    title: message`config ${say.configKey(key)} of ${resourcesInShort(changes)} still had its old value after a change`,
+    title: message`config ${configsInShort(changes)} still had its old value after a change`,
     text: [
       message`${actionOf(changes)}${wanted}`,
       message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
@@ -114,7 +99,7 @@ function describeContradicted(changes: Changes) {
 function describeMissing(changes: Changes) {
   const isOneKey = changes.every(({ key }) => key === changes[0].key);
   return {
-    title: message`DescribeConfigs did not list ${keysInShort(changes)} of ${resourcesInShort(changes)} after a change`,
+    title: message`DescribeConfigs did not list ${configsInShort(changes)} after a change`,
     text: [
       message`${actionOf(changes)}, probably with no effect`,
       message`the change was accepted, but ${isOneKey ? 'the key is' : 'the keys are'} missing from a later description of all configs`,
@@ -125,7 +110,7 @@ function describeMissing(changes: Changes) {
 
 function actionOf(changes: Changes): Message {
   const [first] = changes;
-  return message`${authorMessage(first)} ${first.to.isSet ? 'set' : 'deleted'} ${keysMessage(changes)} of ${resourcesMessage(changes)}`;
+  return message`${authorMessage(first)} ${first.to.isSet ? 'set' : 'deleted'} ${configsMessage(changes)}`;
 }
 
 function misplacedSentence({ resource, key }: ConfigChange): Message | null {

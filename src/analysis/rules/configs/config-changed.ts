@@ -2,14 +2,7 @@ import { type Message, message, plain } from '../../../contract/message.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import {
-  batchSentences,
-  isShortValue,
-  keysInShort,
-  resourcesInShort,
-  valueMessage,
-  verbOf,
-} from '../../findings/wording/config-changes.ts';
+import { batchSentences, configsInShort, isShortValue, valueMessage, verbOf } from '../../findings/wording/config-changes.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, conflictingWrites, isHarmful } from '../../inference/configs/config-harm.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -45,9 +38,8 @@ export const configChanged: Rule = {
 
 function titleOf({ changes, parts }: Batch): Message {
   const [{ key, from, to, isSecret }] = changes;
-  const resources = resourcesInShort(changes);
-  if (changes.some((change) => change.key !== key)) return message`${keysInShort(changes)} of ${resources} were ${verbOf(changes)}`;
-  const config = message`config ${say.configKey(key)} of ${resources}`;
+  if (changes.some((change) => change.key !== key)) return message`${configsInShort(changes)} were ${verbOf(changes)}`;
+  const config = message`config ${configsInShort(changes)}`;
   if (parts !== null && to.isSet === false && from.isSet !== false)
     return message`${config} was set ${from.isSet ? 'back ' : ''}to the default`;
   const value = parts !== null && !isSecret && to.value !== null && isShortValue(to.value) && valueMessage(key, to.value, from.value);

@@ -4,10 +4,11 @@ import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
   authorMessage,
+  configsMessage,
   resourcesInShort,
   resourcesMessage,
   unconfirmedSentence,
@@ -44,43 +45,23 @@ export const configOverridden: Rule = {
       'deletes records. Delete or change an override only if the default suits that topic.',
   },
   *find(cluster) {
-    for (const found of hiddenDefaults(cluster)) {
-      const { changes, key, overrides } = found;
-      yield {
-        ...changeFinding(cluster, changes, { resources: overrides, keys: [key] }),
-        ...describe(found),
-        evidence: { view: 'timeline', configKey: key },
-      };
+    const standing = alterations(cluster).filter(
+      ({ resource, to, next, isSecret, isUndo }) => resource.type === BROKER && to.isSet && to.value && !next && !isSecret && !isUndo,
+    );
+    for (const all of grouped(standing, ({ key, resource, server }) => [key, isClusterDefault(resource), clusterIdOf(cluster, server)])) {
+      const [change] = all;
+      const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
+      const levels = [
+        [BROKER, isClusterDefault(change.resource) ? change.key : null],
+        [TOPIC, topicKeyOf(change.key)],
+      ] as const;
+      for (const [type, key] of levels) {
+        const overrides = key === null ? [] : overridesOf(change, type, key, cluster);
+        if (key !== null && overrides.length > 0) yield describe(cluster, changes, key, overrides);
+      }
     }
   },
 };
-
-/** A default that was set on brokers, and the topics or the brokers whose own value of `key` overrides it. */
-interface HiddenDefault {
-  readonly changes: readonly ConfigChange[];
-  readonly change: ConfigChange;
-  readonly key: string;
-  readonly overrides: ReturnType<typeof overridesOf>;
-}
-
-function* hiddenDefaults(cluster: Cluster): Generator<HiddenDefault> {
-  const standing = alterations(cluster).filter(
-    ({ resource, to, next, isSecret, isUndo }) => resource.type === BROKER && to.isSet && to.value && !next && !isSecret && !isUndo,
-  );
-  for (const all of grouped(standing, ({ key, resource, server }) => [key, isClusterDefault(resource), clusterIdOf(cluster, server)])) {
-    const [change] = all;
-    const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
-    const levels = [
-      [BROKER, isClusterDefault(change.resource) ? change.key : null],
-      [TOPIC, topicKeyOf(change.key)],
-    ] as const;
-    for (const [type, key] of levels) {
-      if (key === null) continue;
-      const overrides = overridesOf(change, type, key, cluster);
-      if (overrides.length > 0) yield { changes, change, key, overrides };
-    }
-  }
-}
 
 /** The resources that overrode the default with a different value when it was set, and still do at the end of the capture. */
 function overridesOf({ to, notAfter, server }: ConfigChange, type: number, key: string, { configs }: Cluster) {
@@ -92,15 +73,19 @@ function overridesOf({ to, notAfter, server }: ConfigChange, type: number, key: 
   });
 }
 
-function describe({ changes, change, key, overrides }: HiddenDefault) {
+/** `changes` set a default on brokers, and `overrides` are the topics or brokers whose own value of `key` takes precedence. */
+function describe(cluster: Cluster, changes: readonly ConfigChange[], key: string, overrides: ReturnType<typeof overridesOf>): Finding {
+  const change = changes[0] as ConfigChange;
   const wanted = change.to.value ?? '';
   const values = unique(overrides, ({ value }) => value);
   const own = message`${say.configKey(key)} of ${say.listed(values.map((value) => valueMessage(key, value, wanted)))}`;
   const needsOverride = key === 'cleanup.policy' && listItems(wanted).includes('delete') && values.includes('compact');
   return {
+    ...changeFinding(cluster, changes, { resources: overrides, keys: [key] }),
+    evidence: { view: 'timeline', configKey: key },
     title: message`the new default of ${say.configKey(change.key)} has no effect on ${resourcesInShort(overrides)}`,
     text: [
-      message`${authorMessage(change)} set ${say.configKey(change.key)} of ${resourcesMessage(changes)} to ${valueMessage(change.key, wanted)}`,
+      message`${authorMessage(change)} set ${configsMessage(changes)} to ${valueMessage(change.key, wanted)}`,
       unconfirmedSentence(change),
       message`this has no effect on ${resourcesMessage(overrides)}, whose own ${own} overrides the default`,
       needsOverride && plain('keep the override of a compacted topic, or retention will delete even the latest record of a key'),

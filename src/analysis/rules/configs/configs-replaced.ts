@@ -1,11 +1,11 @@
 import { grouped } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { originOf } from '../../inference/configs/batches.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
 import { isAccepted } from '../../model/configs/causes.ts';
 import type { ConfigWrite } from '../../model/configs/facts.ts';
@@ -21,14 +21,10 @@ export const configsReplaced: Rule = {
   },
   *find(cluster) {
     const resetting = new Set(cluster.configs.changes().flatMap(({ op, by }) => (op === 'RESET' ? [by] : [])));
-    const blind = cluster.configs
-      .writes()
-      .filter(
-        (write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && !resetting.has(write) && !hasKnownOverrides(write, cluster),
-      );
+    const isBlind = (write: ConfigWrite) => !resetting.has(write) && !hasKnownOverrides(write, cluster);
+    const blind = cluster.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && isBlind(write));
     const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
-    const senderOf = ({ server, client, principal }: ConfigWrite) => [clusterIdOf(cluster, server), client.serial, principal];
-    for (const writes of grouped(blind, (write) => [senderOf(write), write.resource.type, keysOf(write)])) {
+    for (const writes of grouped(blind, (by) => [originOf(cluster, { ...by, by }), by.principal, keysOf(by)])) {
       const [first] = writes;
       yield {
         ...writeFinding(cluster, writes, keysOf(first)),

@@ -4,10 +4,9 @@ import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
   authorMessage,
-  keysInShort,
+  configsInShort,
   keysMessage,
   replacementAction,
-  resourcesInShort,
   unconfirmedSentence,
   undoneSentence,
   valueMessage,
@@ -36,7 +35,7 @@ export const configsReset: Rule = {
       const lost = parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes);
       yield {
         ...changeFinding(cluster, changes, { keys: named.map(({ key }) => key), clients: undoingClients(changes) }),
-        title: message`AlterConfigs reset ${keysInShort(changes)} of ${resourcesInShort(changes)} to the default`,
+        title: message`AlterConfigs reset ${configsInShort(changes)} to the default`,
         text: [
           message`${authorMessage(first)} ${replacementAction(changes, named)}`,
           message`that API replaces all configs, so this reset ${lost} to the default`,

@@ -21,10 +21,8 @@ export const retentionCut: Rule = {
       'default.',
   },
   *find(cluster) {
-    for (const batch of batches(
-      cluster,
-      alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster)),
-    )) {
+    const cuts = alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster));
+    for (const batch of batches(cluster, cuts)) {
       const { changes } = batch;
       yield {
         ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),

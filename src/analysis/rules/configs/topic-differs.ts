@@ -5,6 +5,7 @@ import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
+import type { Operation } from '../../entities/operations.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -22,6 +23,7 @@ import { writeFinding } from './shared/change-finding.ts';
 const [TOPIC_ALREADY_EXISTS] = errorCodesOf('TOPIC_ALREADY_EXISTS');
 /** This many differences get a sentence each. Further ones are only named. */
 const DESCRIBED_DIFFERENCES = 4;
+const RESHAPINGS = new Set<Operation['kind']>(['partitions-added', 'reassigned', 'topic-deleted']);
 
 interface Difference {
   /** The config key; null for the partition count and the replication factor. */
@@ -47,9 +49,9 @@ export const topicDiffers: Rule = {
       'delete the topic, because its records would be lost.',
   },
   *find(cluster) {
-    for (const mismatch of mismatches(cluster)) {
-      const { differences } = mismatch;
-      const writes = inOrder(mismatch.writes);
+    for (const alike of mismatches(cluster)) {
+      const [{ differences }] = alike;
+      const writes = inOrder(alike.flatMap(({ repeats }) => repeats));
       const first = writes[0] as ConfigWrite;
       const keys = differences.flatMap(({ key }) => key ?? []);
       const losesRecords = differences.some((each) => each.losesRecords);
@@ -76,31 +78,25 @@ export const topicDiffers: Rule = {
 
 /** The CreateTopics requests whose topics differ from what was requested, grouped by client and by the differences. */
 function mismatches(cluster: Cluster) {
-  const found = new Map<string, { readonly writes: ConfigWrite[]; readonly differences: readonly Difference[] }>();
-  for (const { writes } of cluster.configs.resources(TOPIC)) {
+  const found = [...cluster.configs.resources(TOPIC)].flatMap(({ writes }) => {
     const creations = writes.filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
-    // An application may repeat the same request many times. Only the first is compared.
-    for (const repeats of grouped(creations, ({ client, errorCode, edits, layout, server }) => [
+    const requests = grouped(creations, ({ client, errorCode, edits, layout, server }) => [
       client.serial,
       errorCode,
       edits,
       layout,
       server,
-    ])) {
-      const [first] = repeats;
-      const differences = [...configDifferences(first, cluster), ...layoutDifferences(first, cluster)];
-      if (differences.length === 0) continue;
-      const id = [
-        clusterIdOf(cluster, first.server),
-        first.client.serial,
-        first.errorCode,
-        differences.map(({ sentence, losesRecords }) => [messageText(sentence), losesRecords]),
-      ].join();
-      if (!found.has(id)) found.set(id, { writes: [], differences });
-      for (const write of repeats) found.get(id)?.writes.push(write);
-    }
-  }
-  return found.values();
+    ]);
+    // An application may repeat the same request many times. Only the first is compared.
+    return requests.flatMap((repeats) => {
+      const differences = [...configDifferences(repeats[0], cluster), ...layoutDifferences(repeats[0], cluster)];
+      return differences.length === 0 ? [] : { repeats, differences };
+    });
+  });
+  return grouped(found, ({ repeats: [{ server, client, errorCode }], differences }) => [
+    [clusterIdOf(cluster, server), client.serial, errorCode],
+    differences.map(({ sentence, losesRecords }) => [messageText(sentence), losesRecords]),
+  ]);
 }
 
 function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator<Difference> {
@@ -128,12 +124,9 @@ function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator
 }
 
 /** The topics whose partitions or replicas were changed, or that were deleted. Their last known layout says nothing about earlier ones. */
-const reshapedTopics = derived((cluster) => {
-  const reshapings = adminOperations(cluster).flatMap((each) =>
-    each.kind === 'partitions-added' || each.kind === 'reassigned' || each.kind === 'topic-deleted' ? each : [],
-  );
-  return new Set(reshapings.map(({ topic }) => topic));
-});
+const reshapedTopics = derived(
+  (cluster) => new Set(adminOperations(cluster).flatMap((each) => ('topic' in each && RESHAPINGS.has(each.kind) ? each.topic : []))),
+);
 
 function* layoutDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
   const { layout } = write;

@@ -1,14 +1,13 @@
 import { indexed } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
-import { resourceAt } from '../../entities/resources.ts';
+import { namedResource, resourceAt } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
-import { type About, aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclResourceMessage } from '../../findings/wording/acl-names.ts';
-import { changeMessage } from '../../findings/wording/config-changes.ts';
+import { changeMessage, verbOf } from '../../findings/wording/config-changes.ts';
 import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from '../../findings/wording/operations.ts';
 import { namesInQuotas, quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
 import { resourcesOf } from '../../findings/wording/resources.ts';
@@ -18,7 +17,7 @@ import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
-import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
+import { type ErrorSummary, effectSentence, harmOf, recoverySentence, summarize } from './shared/error-findings.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',
@@ -37,10 +36,9 @@ export const changeBrokeRequests: Rule = {
 
 function describe(cluster: Cluster, causingChange: CausingChange, summary: ErrorSummary): Finding {
   const { change, origin, at } = causingChange;
-  const failures = summary.errors.map(({ failure }) => failure);
-  const { clause, sentences, about, ...fields } =
+  const { failures } = summary;
+  const { clause, text, about, ...fields } =
     'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change, summary.failure);
-  const symptoms = errorFinding(summary);
   const fix = fixOf(causingChange, failures);
   const doubts = failures.map((failure) => doubtAbout(cluster, causingChange, failure));
   const doubt = doubts.includes(null) ? null : doubts[0];
@@ -48,7 +46,7 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
   return {
     title: message`${symptomMessage(summary)} after ${clause}`,
     text: [
-      ...sentences,
+      ...text,
       message`then ${effectSentence(summary)}`,
       fix
         ? message`this lasted until ${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix, causingChange))}`
@@ -65,26 +63,21 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
     last: summary.last,
     ...(origin && sentBy(origin)),
     ...fields,
-    harm: isDeletion ? { kind: 'records-lost', count: 1 } : (symptoms.harm ?? null),
+    harm: isDeletion ? { kind: 'records-lost', count: 1 } : harmOf(summary),
     explainedBy: [change],
     subjects: [causingChange, change, ...summary.clients],
   };
 }
 
-/** The part of the finding that depends on the kind of change. */
-interface DescribedChange extends Pick<Finding, 'evidence' | 'resourceTypeName' | 'resourceName'> {
-  /** The end of the title. */
-  readonly clause: Message;
-  readonly sentences: Sentences;
-  readonly about: About;
-}
+/** The part of the finding that depends on the kind of change. `clause` ends the title, and `text` begins the text. */
+type DescribedChange = Pick<Finding, 'text' | 'about' | 'evidence' | 'resourceTypeName' | 'resourceName'> & { readonly clause: Message };
 
 function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange {
-  const resource = { typeName: codeName(resourceTypes, change.resource.type), name: change.resource.name };
+  const resource = namedResource(change.resource);
   const { brief, about } = resourcesOf([resourceAt(cluster, resource, change.server)]);
   return {
-    clause: message`${say.configKey(change.key)} of ${brief} was ${change.effect === 'changed' ? 'changed' : 'set'}`,
-    sentences: [changeMessage(change)],
+    clause: message`${say.configKey(change.key)} of ${brief} was ${verbOf([change])}`,
+    text: [changeMessage(change)],
     about: { ...about, configKeys: [change.key] },
     ...aboutResource(resource),
     evidence: { view: 'timeline', resource, configKey: change.key },
@@ -98,7 +91,7 @@ function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): 
   const lockout = lockoutOf(cluster, operation, failure);
   return {
     clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
-    sentences: [
+    text: [
       message`${say.actor(operation.origin)} ${operationMessage(operation)}`,
       exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,
       ...(lockout?.sentences ?? []),

@@ -23,10 +23,10 @@ export const loginRefused: Rule = {
 };
 
 function describe(cluster: Cluster, summary: ErrorSummary): Finding {
-  const { errors, failure, clients, codes, count } = summary;
-  const servers = unique(errors, (each) => each.failure.origin.server);
-  const brokers = unique(errors, (each) => each.failure.broker);
-  const logins = errors.flatMap((each) => each.failure.details.login ?? []);
+  const { failures, failure, clients, codes, count } = summary;
+  const servers = unique(failures, ({ origin }) => origin.server);
+  const brokers = unique(failures, ({ broker }) => broker);
+  const logins = failures.flatMap(({ details }) => details.login ?? []);
   const users = unique(logins, ({ user }) => user).flatMap((user) => (user === null ? [] : [typed('user', user)]));
   const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [plain(mechanism)] : []));
   const refuser = servers.length === 1 ? say.listener(cluster, failure.origin.server) : say.brokers(brokers);
@@ -35,18 +35,16 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
     users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.listed(users)}`,
     mechanisms.length > 0 && message`with mechanism ${say.listed(mechanisms)}`,
   );
-  const finding = errorFinding(summary);
-  return {
-    ...finding,
+  return errorFinding(summary, {
     title: message`the SASL login of ${say.clientsInBrief(clients)} failed ${say.times(count)}`,
     text: [
       message`${refuser} refused the login of ${say.clients(clients)} ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
       credentials.length > 0 && message`the ${say.plural(clients.length, 'client')} tried to log in ${credentials}`,
       ...reasonSentences(failure),
-      errors.every((each) => each.failure.details.hasOtherNonce) &&
+      failures.every(({ details }) => details.hasOtherNonce) &&
         message`the client's final SCRAM message does not repeat the broker's nonce exactly, as RFC 5802 requires`,
       ...peerSentences(cluster, summary),
     ],
-    about: { ...finding.about, brokers, servers },
-  };
+    about: { brokers, servers },
+  });
 }

@@ -3,7 +3,6 @@ import { type Message, message } from '../../../contract/message.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { unacknowledgedWrites } from '../../entities/producers.ts';
-import type { Topic } from '../../entities/topics.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -11,17 +10,8 @@ import { hintOf } from '../../findings/wording/hints.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { elapsed } from '../../instants.ts';
-import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import {
-  configKeysOf,
-  type ErrorSummary,
-  errorFinding,
-  failureSentences,
-  reasonSentences,
-  recoverySentence,
-  summarize,
-} from './shared/error-findings.ts';
+import { type ErrorSummary, errorFinding, recoverySentence, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
 const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
@@ -48,22 +38,14 @@ export const recordsRefused: Rule = {
 };
 
 function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
-  const { errors, failure, last } = summary;
-  const hint = hintOf(cluster, failure, last);
-  const sizes = errors.map((each) => each.failure.smallestBatchBytes).filter((bytes) => bytes > 0);
-  const smallest = sizeErrors.has(failure.code) && sizes.length > 0 && sizes.reduce((one, other) => Math.min(one, other));
-  return {
-    ...errorFinding(summary),
+  const { failures, failure, last } = summary;
+  const sizes = sizeErrors.has(failure.code) ? failures.map((each) => each.smallestBatchBytes).filter((bytes) => bytes > 0) : [];
+  const smallest =
+    sizes.length > 0 && message`the smallest refused batch had ${say.bytes(sizes.reduce((one, other) => Math.min(one, other)))}`;
+  return errorFinding(summary, {
     title: titleOf(summary),
-    text: [
-      ...failureSentences(summary),
-      ...reasonSentences(failure, hint),
-      smallest !== false && message`the smallest refused batch had ${say.bytes(smallest)}`,
-      recoverySentence(summary),
-      ...peerSentences(cluster, summary),
-    ],
-    showValuesOf: configKeysOf(failure, hint),
-  };
+    ...refusalFields(summary, hintOf(cluster, failure, last), smallest, recoverySentence(summary), ...peerSentences(cluster, summary)),
+  });
 }
 
 function titleOf({ failure, clients, resources, records, count, isResent }: ErrorSummary): Message {
@@ -74,13 +56,8 @@ function titleOf({ failure, clients, resources, records, count, isResent }: Erro
   return message`Produce ${target} failed ${say.times(count)} with ${error}`;
 }
 
-/** A Produce with acks=0, right after which the broker closed the connection. */
-interface Close {
-  readonly origin: Origin;
-  readonly topics: readonly Topic[];
-}
-
-function closesAfterProduce(cluster: Cluster): Close[] {
+/** The Produce requests with acks=0, right after which the broker closed the connection. */
+function closesAfterProduce(cluster: Cluster) {
   return unacknowledgedWrites(cluster).filter(({ origin }) => {
     const connection = connectionOf(cluster, origin);
     return (
@@ -91,19 +68,19 @@ function closesAfterProduce(cluster: Cluster): Close[] {
   });
 }
 
-function describeCloses(cluster: Cluster, closes: NonEmpty<Close>): Finding {
+function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof unacknowledgedWrites>[number]>): Finding {
   const [{ origin, topics }] = closes;
   const origins = closes.map((each) => each.origin);
   const clients = unique(origins, ({ client }) => client);
   const servers = unique(origins, ({ server }) => server);
   const { brokers } = atServers(cluster, servers);
-  const connections = say.counted(closes.length, 'connection');
+  const connections = say.counted(origins.length, 'connection');
   const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
   return findingFrom(origins, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
     text: [
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
-      message`${closer} closed the connection right after such a Produce ${say.times(closes.length)}`,
+      message`${closer} closed the connection right after such a Produce ${say.times(origins.length)}`,
       message`the records were probably refused and are lost, since a broker has no other way to report an error with acks=0`,
     ],
     about: { brokers, servers, topics },

@@ -1,21 +1,13 @@
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import {
-  configKeysOf,
-  type ErrorSummary,
-  errorFinding,
-  failureSentences,
-  reasonSentences,
-  recoverySentence,
-  summarize,
-} from './shared/error-findings.ts';
+import { type ErrorSummary, errorFinding, recoverySentence, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
 /**
@@ -63,14 +55,11 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   const hint = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hintOf(cluster, failure, failure.last);
   const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
-  const finding = errorFinding(summary);
-  return {
-    ...finding,
+  return errorFinding(summary, {
     title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(count)}`,
-    text: [...failureSentences(summary), ...reasonSentences(failure, hint), recoverySentence(summary), ...peerSentences(cluster, summary)],
-    about: { ...finding.about, configKeys: hint?.configKeys ?? [] },
-    showValuesOf: configKeysOf(failure, hint),
+    ...refusalFields(summary, hint, recoverySentence(summary), ...peerSentences(cluster, summary)),
+    about: { configKeys: hint?.configKeys ?? [] },
     ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
-    ...(resource && aboutResource(failure.topic ?? resource)),
-  };
+    ...(resource && { resource: failure.topic ?? resource }),
+  });
 }

@@ -4,7 +4,7 @@ import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage } from '../../findings/wording/acl-names.ts';
 import { explainRefusal, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
-import { type MissingAcl, missingAcl } from '../../inference/requests/acls.ts';
+import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { errorFinding, frequencyMessage, recoverySentence, summarize } from './shared/error-findings.ts';
@@ -44,11 +44,11 @@ function bySameAcls(cluster: Cluster, errors: readonly ReportableError[]): NonEm
 
 function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
-  const { failure, clients, apis, codes } = summary;
-  const needed = errors.flatMap((each) => missingAcl(cluster, each.failure) ?? []);
+  const { failures, failure, clients, apis, codes } = summary;
+  const needed = failures.flatMap((each) => missingAcl(cluster, each) ?? []);
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
-  const principals = unique(errors, (each) => each.failure.origin.principal).filter((name) => name !== null);
-  const refusals = errors.map((each) => refusalOf(cluster, each.failure));
+  const principals = unique(failures, ({ origin }) => origin.principal).filter((name) => name !== null);
+  const refusals = failures.map((each) => refusalOf(cluster, each));
   // "Lacks an ACL" would be wrong for a client that a DENY blocks, or for which an ALLOW exists.
   const hasAcl = refusals.every((each) => each?.acl !== undefined);
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
@@ -59,11 +59,9 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
     principals.length > 0
       ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(say.principal))}`
       : message`the ${say.plural(clients.length, 'client')}`;
-  const mayNeedCreate = errors.every((each) => each.failure.details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
-  const finding = errorFinding(summary);
+  const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
-  return {
-    ...finding,
+  return errorFinding(summary, {
     title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1)}`,
     text: [
       message`${say.listed(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
@@ -73,9 +71,9 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
       recoverySentence(summary),
       ...peerSentences(cluster, summary),
     ],
-    about: { ...finding.about, resources },
+    about: { resources },
     client: failure.origin.client.host,
-  };
+  });
 }
 
 /** If a finding has several refusals, prefixes the first sentence with the one that is being explained. */

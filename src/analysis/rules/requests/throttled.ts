@@ -1,9 +1,14 @@
+import { grouped } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import type { Failure } from '../../entities/failures.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
+
+/** All hosts with the same client id and principal share a quota (`ClientQuotaManager`). */
+const senderOf = ({ origin }: Failure) => [origin.client.id, origin.principal];
 
 export const throttled: Rule = {
   code: 'throttled',
@@ -19,23 +24,17 @@ export const throttled: Rule = {
   },
   causedBy: ['change-broke-requests'],
   *find(cluster) {
-    // All hosts with the same client id and principal share a quota (`ClientQuotaManager`).
-    for (const errors of errorGroups(cluster, 'throttle', ({ origin }) => [origin.client.id, origin.principal])) {
+    for (const errors of errorGroups(cluster, 'throttle', senderOf)) {
       const summary = summarize(errors);
-      const { clients, apis, longestThrottleMillis } = summary;
-      const finding = errorFinding(summary);
-      const { failure } = summary;
-      const isOneSender = errors.every(
-        ({ failure: { origin } }) => origin.client.id === failure.origin.client.id && origin.principal === failure.origin.principal,
-      );
+      const { failures, failure, clients, apis, longestThrottleMillis } = summary;
+      const isOneSender = grouped(failures, senderOf).length === 1;
       // A change that caused the throttling has a finding of its own, which names the quota.
       const { sentences = [], quotas = [] } = isOneSender && errors[0].cause === undefined ? explainThrottle(cluster, failure) : {};
-      yield {
-        ...finding,
-        about: { ...finding.about, clientIds: namesInQuotas(quotas, 'client-id') },
+      yield errorFinding(summary, {
+        about: { clientIds: namesInQuotas(quotas, 'client-id') },
         title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
         text: [effectSentence(summary), message`the throttle time was in responses to ${say.listed(apis.map(say.api))}`, ...sentences],
-      };
+      });
     }
   },
 };

@@ -2,23 +2,15 @@ import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { failuresOf } from '../../entities/failures.ts';
-import type { Topic } from '../../entities/topics.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;
 const AUTO_CREATE = 'auto.create.topics.enable';
-
-interface AutoCreation {
-  readonly topic: Topic;
-  /** The Metadata request that found the topic missing. */
-  readonly origin: Origin;
-}
 
 export const topicByAsking: Rule = {
   code: 'topic-by-asking',
@@ -31,19 +23,17 @@ export const topicByAsking: Rule = {
   find: (cluster) => grouped(detect(cluster), ({ origin, topic }) => [origin.client.serial, topic.clusterId]).map(describe),
 };
 
-/** One entry for each auto-created topic, with the first client that asked for it. */
-function detect(cluster: Cluster): AutoCreation[] {
-  const requests = failuresOf(cluster).flatMap((failure) => {
-    const { origin, code, details, first, recovered } = failure;
-    const topic = code === UNKNOWN_TOPIC && details.mayCreate ? failure.topic : null;
-    if (topic === null || creations(cluster).has(topic)) return [];
+/** For each auto-created topic, the first Metadata request that found it missing. */
+function detect(cluster: Cluster) {
+  const requests = failuresOf(cluster).flatMap(({ origin, code, details, first, recovered, topic }) => {
+    if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null || creations(cluster).has(topic)) return [];
     const millis = elapsed(first, recovered ?? topic.stateOf(0)?.since ?? null);
     return millis >= 0 && millis < CREATION_MILLIS ? { topic, origin } : [];
   });
   return Array.from(indexed(requests, ({ topic }) => topic).values(), ([first]) => first);
 }
 
-function describe(created: NonEmpty<AutoCreation>): Finding {
+function describe(created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
   const [{ topic, origin }] = created;
   const topics = created.map((each) => each.topic);
   const origins = created.map((each) => each.origin);

@@ -6,13 +6,12 @@ import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { AnyResource } from '../../../entities/resources.ts';
 import type { Harm } from '../../../findings/harm.ts';
-import { type About, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
+import { type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import type { Hint } from '../../../findings/wording/hints.ts';
-import { type Resources, resourcesOf } from '../../../findings/wording/resources.ts';
+import { resourcesOf } from '../../../findings/wording/resources.ts';
 import { configWriteApis, dataPathApis, type ReportableError } from '../../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
-import type { Client } from '../../../model/clients.ts';
 import { THROTTLED } from '../../../model/errors.ts';
 
 /** Errors that the rules about groups and about fencing may explain. */
@@ -33,29 +32,10 @@ const MIN_STATED_MILLIS = 1000;
 /** With more APIs than this, the suggested command doesn't filter by API, so that it stays readable. */
 const MAX_LISTED_APIS = 6;
 
-/** Totals of the errors that make up one finding. They all belong to one cluster. */
-export interface ErrorSummary extends ReturnType<typeof spanOf> {
-  readonly errors: NonEmpty<ReportableError>;
-  /** The earliest failure. */
-  readonly failure: Failure;
-  readonly clients: readonly Client[];
-  readonly apis: readonly number[];
-  /** The error codes. Empty if the responses were only throttled. */
-  readonly codes: readonly number[];
-  readonly resources: Resources;
-  /** The number of responses. */
-  readonly count: number;
-  /** The records that producers lost. Batches with a retriable error are sent again, so their records are not counted. */
-  readonly records: number;
-  readonly millis: number;
-  readonly longestThrottleMillis: number;
-  /** Producers split all the refused batches, and sent their records again. */
-  readonly isResent: boolean;
-  readonly hasRecovered: boolean;
-}
+export type ErrorSummary = Readonly<ReturnType<typeof summarize>>;
 
-export function summarize(errors: NonEmpty<ReportableError>): ErrorSummary {
-  const [{ failure }] = errors;
+/** Totals of the errors that make up one finding. They all belong to one cluster. */
+export function summarize(errors: NonEmpty<ReportableError>) {
   const failures = errors.map((each) => each.failure);
   const refusals = failures.filter(({ code }) => code !== THROTTLED);
   // Refused config writes use the times of their requests, to match their output rows.
@@ -64,16 +44,22 @@ export function summarize(errors: NonEmpty<ReportableError>): ErrorSummary {
   );
   return {
     errors,
-    failure,
+    failures,
+    /** The earliest failure. */
+    failure: errors[0].failure,
     ...span,
     clients: unique(failures, ({ origin }) => origin.client),
     apis: unique(failures, ({ origin }) => origin.apiKey),
+    /** The error codes. Empty if the responses were only throttled. */
     codes: unique(refusals, ({ code }) => code),
     resources: resourcesOf(failures.flatMap((each) => resourceOfFailure(each) ?? [])),
+    /** The number of responses. */
     count: sumOf(failures, ({ count }) => count),
+    /** The records that producers lost. Batches with a retriable error are sent again, so their records are not counted. */
     records: sumOf(refusals, ({ code, records }) => (errorFacts(PRODUCE, code).kind === 'failure' ? records : 0)),
     millis: elapsed(span.first, span.last),
     longestThrottleMillis: maxOf(failures, (each) => each.longestThrottleMillis),
+    /** Producers split all the refused batches, and sent their records again. */
     isResent: refusals.length > 0 && refusals.every(({ isResent }) => isResent),
     hasRecovered: failures.every(({ recovered }) => recovered !== null),
   };
@@ -84,26 +70,26 @@ function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | n
   return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
 }
 
-/** The fields of a finding about errors, except for its title and text. */
-export function errorFinding(summary: ErrorSummary): Omit<Finding, 'title' | 'text'> & { readonly about: About } {
-  const { errors, failure, clients, apis, codes, resources, count, first, last } = summary;
+/** A finding about errors. `fields.about` adds to their resources, clients and codes. */
+export function errorFinding(summary: ErrorSummary, { about, ...fields }: Parameters<typeof findingFrom>[1]): Finding {
+  const { errors, failures, failure, clients, apis, codes, resources, count, first, last } = summary;
   const [{ cause }] = errors;
-  const explainedBy = cause === undefined ? errors.map((each) => each.failure) : [cause];
-  return {
-    about: { ...resources.about, clients, errors: codes },
+  return findingFrom([failure.origin], {
+    about: { ...resources.about, clients, errors: codes, ...about },
     count,
     first,
     last,
-    ...sentBy(failure.origin),
     evidence: { view: 'lines', ...(apis.length <= MAX_LISTED_APIS && { apis }), errors: codes, clients },
-    harm: errors.some(({ isHarmful }) => isHarmful) ? harmOf(summary) : null,
+    harm: harmOf(summary),
     subjects: clients,
-    ...((cause !== undefined || !codes.some((code) => membershipErrors.has(code))) && { explainedBy }),
-  };
+    ...((cause !== undefined || !codes.some((code) => membershipErrors.has(code))) && { explainedBy: cause ? [cause] : failures }),
+    ...fields,
+  });
 }
 
-function harmOf(summary: ErrorSummary): Harm {
+export function harmOf(summary: ErrorSummary): Harm | null {
   const { errors, apis, clients, count, millis } = summary;
+  if (!errors.some(({ isHarmful }) => isHarmful)) return null;
   const effect = effectSentence(summary);
   if (!apis.some((apiKey) => dataPathApis.has(apiKey))) return { kind: 'failed', count, effect };
   const hasRefusedRecords = errors.some(({ family, failure }) => family !== 'throttle' && failure.origin.apiKey === PRODUCE);
@@ -131,13 +117,20 @@ export function effectSentence(summary: ErrorSummary, target: Message = []): Mes
   return message`${requests} from ${clients}${target} failed ${frequency} with ${errors}`;
 }
 
-/** {@link effectSentence} with the resources. They get a sentence of their own where both lists would make it too long. */
-export function failureSentences(summary: ErrorSummary): Sentences {
-  const { clients, resources } = summary;
-  if (resources.count === 0) return [effectSentence(summary)];
-  if (clients.length === 1 || (clients.length === 2 && resources.count === 1))
-    return [effectSentence(summary, message` for ${resources.listed}`)];
-  return [effectSentence(summary), message`the requests were for ${resources.listed}`];
+/** What failed and why, and the configs that are relevant to the error. */
+export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...further: Sentences): Pick<Finding, 'text' | 'showValuesOf'> {
+  const { failure, clients, resources } = summary;
+  // The resources get a sentence of their own where both lists would make the first one too long.
+  const isShort = clients.length === 1 || (clients.length === 2 && resources.count === 1);
+  return {
+    text: [
+      effectSentence(summary, resources.count > 0 && isShort ? message` for ${resources.listed}` : []),
+      resources.count > 0 && !isShort && message`the requests were for ${resources.listed}`,
+      ...reasonSentences(failure, hint),
+      ...further,
+    ],
+    showValuesOf: [...errorFacts(failure.origin.apiKey, failure.code).configKeys, ...(hint?.configKeys ?? [])],
+  };
 }
 
 export function recoverySentence({ hasRecovered }: ErrorSummary): Message | null {
@@ -156,9 +149,4 @@ export function reasonSentences({ origin: { apiKey }, code, details }: Failure, 
     hint?.sentence ?? (said === null && plain(errorFacts(apiKey, code).meaning)),
     fields.length > 0 && message`the request has ${say.listed(fields)}`,
   ];
-}
-
-/** The keys of the configs that are relevant to an error. */
-export function configKeysOf({ origin: { apiKey }, code }: Failure, hint: Hint | null): string[] {
-  return [...errorFacts(apiKey, code).configKeys, ...(hint?.configKeys ?? [])];
 }
