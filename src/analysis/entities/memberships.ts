@@ -1,7 +1,7 @@
 import { indexed, type NonEmpty } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, spanOf } from '../instants.ts';
-import type { Origin } from '../model/clients.ts';
+import type { Client, Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
 import { type Participant, PENDING } from '../model/participants.ts';
@@ -40,6 +40,19 @@ export function groupOfMember(cluster: Cluster, { groupId, latest }: Member): Gr
 /** The past and present members of a group, in the order in which they appeared. */
 export function membersOf(cluster: Cluster, group: Group): readonly Member[] {
   return memberships(cluster).get(group)?.members ?? [];
+}
+
+/** Each pair of a client and a group of which it was a member. A static member may have moved to another host. */
+const clientsInGroups = derived((cluster) => {
+  const pairs = new Set<string>();
+  for (const { group, members } of memberships(cluster).values())
+    for (const { origin, latest } of members) for (const { client } of [origin, latest]) pairs.add(`${client.serial} ${group.serial}`);
+  return pairs;
+});
+
+/** Whether the client was a member of the group at any time in the capture. */
+export function isMemberOf(cluster: Cluster, client: Client, group: Group): boolean {
+  return clientsInGroups(cluster).has(`${client.serial} ${group.serial}`);
 }
 
 /** Whether a member left, was removed, or was silent for longer than its session timeout while the group went on. */

@@ -43,11 +43,11 @@ export class Groups extends PerClusterStore {
   readonly #generations = this.map<string, { readonly generation: number; readonly since: PacketPosition }>('groups', MAX_GROUP_MEMBERS);
   /** By coordinator, group and `group.instance.id`. */
   readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
-  readonly #memberships = this.map<string, true>('clients of groups', MAX_GROUP_MEMBERS);
+  readonly #memberships = this.perCluster<string, true>('clients of groups', MAX_GROUP_MEMBERS);
   /** By client and topic. */
   readonly #subscriptions = this.perCluster<string, Subscription>('subscriptions', MAX_GROUP_MEMBERS);
   /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
-  readonly #onlyGroup = new WeakMap<Client, string | null>();
+  readonly #onlyGroup = this.perCluster<Client, string | null>('clients of groups', MAX_GROUP_MEMBERS);
 
   constructor(limits: Limits, brokers: Brokers, topics: Topics) {
     super(limits, brokers);
@@ -92,12 +92,13 @@ export class Groups extends PerClusterStore {
   }
 
   /** Records that a new process replaced a static member, under a new member id. */
-  replaced(member: Member, { client, server }: Origin, memberId: string): void {
+  replaced(member: Member, origin: Origin, memberId: string): void {
     const { groupId } = member;
+    const { server } = origin;
     // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
     this.#byMemberId.set(server, memberKey(groupId, member.id), { ...member });
     this.#byMemberId.set(server, memberKey(groupId, memberId), member);
-    this.#addClient(client, groupId);
+    this.#addClient(origin, groupId);
     member.id = memberId;
     member.end = null;
     member.fencedAt = null;
@@ -116,7 +117,7 @@ export class Groups extends PerClusterStore {
    * a consumer group.
    */
   consumes({ groupId, latest: { client, server } }: Member, topic: string | null): void {
-    this.#onlyGroup.set(client, null);
+    this.#onlyGroup.set(server, client, null);
     if (topic === null) return;
     const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ topic, groupId, server }));
     if (subscription.groupId !== groupId) subscription.groupId = null;
@@ -142,12 +143,12 @@ export class Groups extends PerClusterStore {
       this.#subscriptions.get(server, `${client.serial} ${key}`),
     );
     if (byName && byId && byName.groupId !== byId.groupId) return null;
-    return (byName ?? byId)?.groupId ?? this.#onlyGroup.get(client) ?? null;
+    return (byName ?? byId)?.groupId ?? this.#onlyGroup.get(server, client) ?? null;
   }
 
-  /** Whether the client was a member of the group at any time in the capture. */
-  isMember(client: Client, groupId: string): boolean {
-    return this.#memberships.has(`${client.serial} ${groupId}`);
+  /** Whether the client was a member of the group so far. After reading, `isMemberOf` in entities/memberships.ts answers that. */
+  isMember(client: Client, groupId: string, server?: Server): boolean {
+    return this.#memberships.get(server, `${client.serial} ${groupId}`) === true;
   }
 
   #add(origin: Origin, groupId: string, memberId: string, isNew: boolean): Member {
@@ -171,13 +172,13 @@ export class Groups extends PerClusterStore {
     };
     this.#members.push(member);
     this.#byMemberId.set(origin.server, memberKey(groupId, memberId), member);
-    this.#addClient(origin.client, groupId);
+    this.#addClient(origin, groupId);
     return member;
   }
 
-  #addClient(client: Client, groupId: string): void {
-    if (!this.isMember(client, groupId)) this.#onlyGroup.set(client, this.#onlyGroup.has(client) ? null : groupId);
-    this.#memberships.set(`${client.serial} ${groupId}`, true);
+  #addClient({ client, server }: Origin, groupId: string): void {
+    if (this.#onlyGroup.ensure(server, client, () => groupId) !== groupId) this.#onlyGroup.set(server, client, null);
+    this.#memberships.set(server, `${client.serial} ${groupId}`, true);
   }
 
   #noteGeneration({ server, last }: Origin, groupId: string, generation: number): void {

@@ -37,7 +37,7 @@ export const groupMembers: Reader = {
   },
   OffsetFetch({ origin, request, response }, { groups, groupStarts, topics }) {
     for (const group of response?.groups ?? [{ groupId: request?.groupId ?? '', topics: response?.topics }]) {
-      if (!groups.isMember(origin.client, group.groupId)) continue;
+      if (!groups.isMember(origin.client, group.groupId, origin.server)) continue;
       for (const each of group.topics ?? []) {
         const topic = topics.name(topicOf(each));
         for (const { partitionIndex: partition, committedOffset, errorCode } of each.partitions)

@@ -1,6 +1,18 @@
 import test from 'ava';
 import { summary } from '../../../src/index.ts';
-import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, join, range } from '../group-lab.ts';
+import { reads } from '../consumer-lab.ts';
+import {
+  changed,
+  connectionOnPort,
+  endTxn,
+  epoch,
+  heartbeat,
+  initProducerId,
+  join,
+  listOffsets,
+  offsetFetch,
+  range,
+} from '../group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection } from '../lab.ts';
 import { asStatic } from '../rebalance-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
@@ -60,4 +72,22 @@ test('the same epoch of a group in two clusters is two rebalances', async (t) =>
     rows.flatMap((row) => (row.type === 'rebalance' ? `${row.server} ${row.members.length}` : [])),
     ['10.0.0.1:9092 1', '10.0.0.2:9092 1'],
   );
+});
+
+test('a member of a group in one cluster does not read for that group in another', async (t) => {
+  const groupRead = async (secondId: string) => {
+    const reader = atSecondServer(connectionOnPort('app', 1, reads(2, 0, 10, 10)));
+    const rows = await summary(captureOf(connectionOnPort('app', 0, heartbeat(1)), reader, ...clusters(secondId, 0)));
+    return rows.flatMap((row) => (row.type === 'profile' ? row.reads.map(({ group }) => group) : []));
+  };
+  t.deepEqual([await groupRead('cluster-a'), await groupRead('cluster-b')], [['billing'], [null]]);
+});
+
+test('a member of a group in one cluster does not begin at the end for that group in another', async (t) => {
+  const codes = async (secondId: string) => {
+    const script = [offsetFetch(2, -1), listOffsets(2.2, -1, 50), reads(3, 50, 0, 50)];
+    const connections = [connectionOnPort('app', 0, join(1, 1)), atSecondServer(connectionOnPort('app', 1, script))];
+    return (await findingsIn([...connections, ...clusters(secondId, 0)])).map(({ code }) => code);
+  };
+  t.deepEqual([await codes('cluster-a'), await codes('cluster-b')], [['began-at-end'], ['clusters-mixed']]);
 });
