@@ -32,6 +32,20 @@ export interface TopicRow extends TopicMembers {
   readonly bytesOverTime: readonly Count[] | null;
 }
 
+/** Numbers of deliveries to a member of a share group. A record that was delivered twice counts twice. */
+export interface Deliveries {
+  /** Deliveries with a delivery count above 1, whichever member had the record before. */
+  readonly deliveredAgain: Count;
+  /** 0 if the member acquired nothing. */
+  readonly highestDeliveryCount: Count;
+  /** `accepted`, `released` and `rejected` count the acknowledgements that the broker confirmed. */
+  readonly accepted: Count;
+  readonly released: Count;
+  readonly rejected: Count;
+  /** Acknowledgements that the broker answered with an error. */
+  readonly refused: Count;
+}
+
 /** What one client id on one host wrote to a topic, or read from it. */
 export interface FlowRow extends TopicMembers {
   readonly type: 'flow';
@@ -54,6 +68,8 @@ export interface FlowRow extends TopicMembers {
   readonly recordsAborted: Count | null;
   /** For a producer: the transactions that wrote to the topic and were seen to end; null if there are none. @added */
   readonly transactions: { readonly committed: Count; readonly aborted: Count } | null;
+  /** For a member of a share group: what became of the records that it acquired; otherwise null. @added */
+  readonly deliveries: Deliveries | null;
   /** How often a partition's batches were truncated or malformed. If this is above 0, `records` and `bytes` are too low. */
   readonly uncounted: Count;
   /** The numbers of partition results by error name. Every attempt counts. */
@@ -95,7 +111,10 @@ export interface PartitionRow extends TopicMembers {
 
 /** How far a group is behind. */
 export interface LagMembers {
-  /** The high watermark minus the committed offset. Null if either is unknown, or the group has passed the last high watermark seen. */
+  /**
+   * The high watermark minus the committed offset. Null if either is unknown, or the group has passed the last high watermark seen. For a
+   * share group, see `isShareGroup`.
+   */
   readonly lag: Count | null;
   /** The lag at the time when the high watermark and the committed offset were first both known. */
   readonly firstLag: Count | null;
@@ -114,6 +133,11 @@ export interface LagMembers {
    * Otherwise null. @added
    */
   readonly lastKnown: { readonly time: Time; readonly lag: Count } | null;
+  /**
+   * A share group commits no offsets. Its `firstLag` and `lag` are from the first and the last DescribeShareGroupOffsets response,
+   * `lastKnown` has the time of the last, and `committed` is the start offset that it reports. @added
+   */
+  readonly isShareGroup: boolean;
 }
 
 /** A group's lag in a topic, over the partitions where it is known. */

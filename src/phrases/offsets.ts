@@ -1,4 +1,5 @@
 import { grouped } from '../base/collections.ts';
+import { countText } from '../base/text/quantities.ts';
 import { numberAt } from '../protocol/decode/content.ts';
 import { ENTRY_WORDS } from '../protocol/decode/decoded.ts';
 import { mentionsOf } from '../protocol/decode/mentions.ts';
@@ -6,7 +7,7 @@ import { auxAt, fieldsNamed, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts
 import { Kind } from '../protocol/schema/plan.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
-import { dateText, joined, listed, partitionsText } from './words.ts';
+import { clauses, dateText, joined, listed, partitionsText } from './words.ts';
 
 /** The names of the special timestamps -1, -2 and so on (`ListOffsetsRequest.java`). */
 const TIMES = ['latest', 'earliest', 'max timestamp', 'earliest local', 'latest tiered', 'earliest pending upload'];
@@ -22,6 +23,17 @@ export const offsetPhrases: Phrases = {
   OffsetFetchResponse: (_, context) => valuesPhrase(context, ['committedOffset']),
   OffsetForLeaderEpochRequest: (_, context) => valuesPhrase(context, ['leaderEpoch'], (epoch) => `epoch ${epoch}`),
   OffsetForLeaderEpochResponse: (_, context) => valuesPhrase(context, ['endOffset'], (offset) => `ends @${offset}`),
+  DescribeShareGroupOffsetsResponse: ({ groups }, { say }) => {
+    const texts = groups.flatMap(({ groupId, topics }) =>
+      topics.flatMap(({ topicName, partitions }) =>
+        partitions.map(({ partitionIndex, startOffset, lag = -1 }) => {
+          const name = joined(' ', groups.length > 1 && say.group(groupId), `${say.topic(topicName)}-${partitionIndex}`);
+          return clauses(`${name} ${startOffset < 0 ? 'no offset' : `starts @${startOffset}`}`, lag >= 0 && `lag ${countText(lag)}`);
+        }),
+      ),
+    );
+    return listed(texts, String, '; ') || 'no partitions';
+  },
   DeleteRecordsRequest: (_, context) =>
     valuesPhrase(context, ['offset'], (offset) => `before ${offset < 0 ? 'the high watermark' : `@${offset}`}`),
   DeleteRecordsResponse: (_, context) => valuesPhrase(context, ['lowWatermark'], (offset) => `starts @${offset}`),

@@ -36,7 +36,7 @@ export class Repeats {
   mark(transfer: Transfer, decoded: DecodedExchange, peer: Peer): void {
     const { kind, group, partitions } = transfer;
     const { apiKey, connection } = decoded.exchange;
-    // ShareFetch is not checked: members of a share group get whole batches, of which they acquire only a part (KIP-932).
+    // ShareFetch is not checked, because its response says how often each record has been delivered (KIP-932).
     if (apiKey === FETCH) this.#fetched(transfer, connection.stream, peer);
     if (kind === 'fetch') return;
     for (const entry of partitions.all) {

@@ -1,6 +1,7 @@
 import { type NonEmpty, sumOf } from '../base/collections.ts';
 import { bytesText, countText, durationText, many } from '../base/text/quantities.ts';
 import type { Phrase } from './description.ts';
+import { rangeText } from './shares.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
 
@@ -8,7 +9,7 @@ const DAY_MILLIS = 86_400_000;
 
 /** `orders-0: 5 records`, `group billing orders-0 @125`. For a run of fetches that got records, only the result shows the offsets. */
 export function transferRequest(
-  { kind, group, settings, age, newSessions, batching, partitions: { all } }: Transfer,
+  { kind, group, settings, age, newSessions, batching, share, partitions: { all } }: Transfer,
   isRun = false,
 ): Phrase {
   const parts = partsOf(all, isRun);
@@ -29,7 +30,7 @@ export function transferRequest(
   const hasOffsets = !(isRun && all.some(hasRecords));
   const partText = (part: Part) =>
     joined(' ', nameOf(part), hasOffsets && offsetsText(part, ({ offset }) => (offset < 0 ? '' : `${offset}`)));
-  return { text: joined(' ', group, listedParts(parts, partText)), detail };
+  return { text: clauses(joined(' ', group, listedParts(parts, partText)), share?.requestText()), detail };
 }
 
 function ageText({ millis, timestamp }: NonNullable<Transfer['age']>, isRun: boolean): string {
@@ -39,13 +40,16 @@ function ageText({ millis, timestamp }: NonNullable<Transfer['age']>, isRun: boo
 
 /** The result of a transfer or of a run of transfers, preceded by the errors of any failed partitions. */
 export function transferPhrase(transfer: Transfer, isRun = false): Phrase {
-  const { kind, throttleMillis, partitions, errors, isConfirmed, mark, batching } = transfer;
+  const { kind, throttleMillis, partitions, errors, isConfirmed, mark, batching, share } = transfer;
   const hasResult = (errors === null && isConfirmed) || (kind === 'fetch' && partitions.all.some(hasRecords));
   const throttle = throttleMillis > 0 && `throttled ${durationText(throttleMillis)}`;
   // A consumer doesn't control the batch size, so batches of single records are not worth mentioning.
   const batches = kind === 'fetch' && clauses(isRun && batching?.sizeText(2), batching?.codecText());
   const result = hasResult && joined(' ', transferResult(transfer, isRun), batches && `(${batches})`);
-  return { text: clauses(errors?.text, result, overlapText(transfer), mark, throttle), detail: errors?.detail ?? '' };
+  return {
+    text: clauses(errors?.text, result, share?.responseText(), overlapText(transfer), mark, throttle),
+    detail: errors?.detail ?? '',
+  };
 }
 
 function overlapText({ overlap, refetched, partitions }: Transfer): string {
@@ -57,6 +61,7 @@ function overlapText({ overlap, refetched, partitions }: Transfer): string {
 /** `offset 120`, `orders-0: 5 records @120-124`, for the partitions that didn't fail. */
 function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean): string {
   if (kind === 'commit') return 'committed';
+  if (kind === 'acknowledge') return all.length > 0 ? 'acknowledged' : 'done';
   // A transactional offset commit takes effect only if the transaction commits.
   if (kind === 'txn-commit') return 'accepted';
   const parts = partsOf(all.filter(kind === 'produce' ? ({ first }) => first >= 0 : hasRecords), isRun);
@@ -136,9 +141,4 @@ function droppedText(part: Part): string {
   const [skipped, aborted] = [sumOf(part, (each) => each.skippedRecords), sumOf(part, (each) => each.abortedRecords)];
   const text = clauses(skipped > 0 && `${countText(skipped)} skipped`, aborted > 0 && `${countText(aborted)} aborted`);
   return text && `(${text})`;
-}
-
-function rangeText({ first, next }: PartitionTransfer): string {
-  if (first < 0) return '';
-  return next > first + 1 ? `${first}-${next - 1}` : `${first}`;
 }

@@ -1,21 +1,24 @@
+import { sumOf } from '../base/collections.ts';
 import { durationText } from '../base/text/quantities.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { type Outline, outlineOf, type PartitionOutline, type TopicOutline } from '../protocol/decode/outline.ts';
 import { batchesAt } from '../protocol/decode/records/batch-headers.ts';
 import { skippedBatchesOf } from '../protocol/decode/records/skipped-batches.ts';
+import { shareTransfersOf, sizeOf } from '../protocol/decode/shares.ts';
 import { viewOf } from '../protocol/decode/views.ts';
 import { NO_ENTRY } from '../protocol/decode/walk.ts';
 import { FETCH, OFFSET_COMMIT, PRODUCE, SHARE_FETCH } from '../protocol/schema/api-keys.ts';
 import { Batching } from './batching.ts';
 import type { Phrase } from './description.ts';
+import { ShareActivity } from './shares.ts';
 import { clauses, type NameFormatter } from './words.ts';
 
 /**
- * The records or offsets of one Produce, Fetch or commit, or of a run of them. Nearly all exchanges are of these APIs, so the text is built
+ * The records or offsets of one Produce, Fetch, commit or acknowledgement, or of a run of them. Nearly all exchanges are of these APIs, so the text is built
  * only when it is printed.
  */
 export interface Transfer {
-  readonly kind: 'produce' | 'fetch' | 'commit' | 'txn-commit';
+  readonly kind: 'produce' | 'fetch' | 'commit' | 'txn-commit' | 'acknowledge';
   /** `group billing`, or empty. */
   readonly group: string;
   /** The client settings that explain the behaviour: `acks=all, idempotent`. */
@@ -28,8 +31,10 @@ export interface Transfer {
   isRefetch: boolean;
   /** The number of records that had been fetched before; NaN if the offsets don't determine it, as in a compacted topic. */
   refetched: number;
-  /** Null for a commit. */
+  /** Null for a commit or an acknowledgement. */
   readonly batching: Batching | null;
+  /** Null unless the client is a member of a share group. */
+  readonly share: ShareActivity | null;
   /** The age of the produced batch whose timestamp is furthest from the capture time; null if all timestamps are close to it. */
   age: { readonly millis: number; readonly timestamp: number } | null;
   /** How long the broker may hold the request. */
@@ -74,6 +79,7 @@ export interface Outlines {
 }
 
 const TXN_OFFSET_COMMIT = 28;
+const SHARE_ACKNOWLEDGE = 79;
 /** Far more than a producer usually lingers. */
 const NOTABLE_AGE_MILLIS = 1000;
 /** A Fetch with a shorter maximum wait is busy polling rather than a long poll, so its settings are shown. */
@@ -145,10 +151,13 @@ export function transferOf(decoded: DecodedExchange, say: NameFormatter, known?:
   if (request === null) return null;
   const { apiKey } = request.plan;
   if (apiKey === OFFSET_COMMIT || apiKey === TXN_OFFSET_COMMIT) return committed(decoded, say);
+  if (apiKey === SHARE_ACKNOWLEDGE) return acknowledged(decoded, say);
   if (apiKey !== PRODUCE && apiKey !== FETCH && apiKey !== SHARE_FETCH) return null;
   const asked = known?.requestOutline ?? outlineOf(request);
   const answered = response && (known?.responseOutline ?? outlineOf(response));
-  return apiKey === PRODUCE ? produced(decoded, asked, answered, say) : fetched(decoded, asked, answered, say);
+  if (apiKey === PRODUCE) return produced(decoded, asked, answered, say);
+  const transfer = fetched(decoded, asked, answered, say);
+  return apiKey === FETCH ? transfer : shareFetched(transfer, decoded, say);
 }
 
 export function isMarked({ mark, overlap }: Transfer): boolean {
@@ -159,6 +168,7 @@ export function isMarked({ mark, overlap }: Transfer): boolean {
 export function addTransfer(run: Transfer, later: Transfer): void {
   if (later.age !== null && Math.abs(later.age.millis) > Math.abs(run.age?.millis ?? 0)) run.age = later.age;
   if (later.batching !== null) run.batching?.add(later.batching);
+  if (later.share !== null) run.share?.add(later.share);
   run.refetched += later.refetched;
   run.newSessions += later.newSessions;
   run.throttleMillis += later.throttleMillis;
@@ -240,6 +250,7 @@ function produced(
     isRefetch: false,
     refetched: 0,
     batching,
+    share: null,
     errors: null,
   };
 }
@@ -252,13 +263,13 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
   const batching = new Batching();
   let bytes = 0;
   eachPartition(answered, partitions, say, (entry, outlined) => {
-    const { records, acquiredRecords } = outlined;
+    const { records } = outlined;
     const batches = batchesAt(response, records, Boolean(exchange.response?.omittedBytes));
     // A broker sends whole batches, and the client skips the records before its fetch offset. If compaction left gaps in the offsets, the
     // number of skipped records is unknown.
     const isDense = batches.nextOffset - batches.firstOffset === batches.records;
     const skipped = isDense && entry.offset < batches.nextOffset ? Math.max(0, entry.offset - batches.firstOffset) : 0;
-    entry.records = acquiredRecords || batches.records - skipped;
+    entry.records = batches.records - skipped;
     entry.skippedRecords = skipped;
     if (response !== null && outlined.abortedTransactions !== NO_ENTRY && entry.records > 0)
       entry.abortedRecords = Math.min(
@@ -294,6 +305,7 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     isRefetch: false,
     refetched: 0,
     batching,
+    share: null,
     errors: null,
   };
 }
@@ -317,21 +329,71 @@ function committed({ request, response }: DecodedExchange, say: NameFormatter): 
     for (const { partitionIndex, committedOffset } of commits) partitions.ensure(topic, partitionIndex).offset = committedOffset;
   }
   const throttleMillis = viewOf<'OffsetCommitResponse'>(response)?.throttleTimeMs ?? 0;
-  return {
-    kind: request?.plan.apiKey === OFFSET_COMMIT ? 'commit' : 'txn-commit',
-    age: null,
+  const kind = request?.plan.apiKey === OFFSET_COMMIT ? 'commit' : 'txn-commit';
+  return withoutRecords({
+    kind,
     group: say.group(body.groupId),
+    throttleMillis,
+    partitions,
+    isConfirmed: response?.error === null,
+    share: null,
+  });
+}
+
+/** A member gets whole batches, but only the records that it acquired are its own (KIP-932). Their offsets follow the batches. */
+function shareFetched(transfer: Transfer, decoded: DecodedExchange, say: NameFormatter): Transfer {
+  const request = viewOf<'ShareFetchRequest'>(decoded.request);
+  const response = viewOf<'ShareFetchResponse'>(decoded.response);
+  const transfers = shareTransfersOf(request, response);
+  if (response === null)
+    for (const entry of transfer.partitions.all)
+      if (entry.bytes > 0) Object.assign(entry, { records: 0, first: -1, next: -1, isUncounted: true });
+  for (const { topicId, partition, acquired } of transfers) {
+    if (acquired === null) continue;
+    const entry = transfer.partitions.ensure(say.topic(topicId, true), partition);
+    entry.records = Math.min(entry.records, sumOf(acquired, sizeOf));
+    entry.first = acquired[0]?.first ?? -1;
+    entry.next = acquired.at(-1)?.next ?? -1;
+  }
+  return { ...transfer, group: request?.groupId ? say.group(request.groupId) : '', share: new ShareActivity(transfers, request) };
+}
+
+function acknowledged(decoded: DecodedExchange, say: NameFormatter): Transfer | null {
+  const request = viewOf<'ShareAcknowledgeRequest'>(decoded.request);
+  const response = viewOf<'ShareAcknowledgeResponse'>(decoded.response);
+  if (request === null) return null;
+  const transfers = shareTransfersOf(request, response);
+  const partitions = new Partitions();
+  for (const { topicId, partition } of transfers) partitions.ensure(say.topic(topicId, true), partition);
+  return withoutRecords({
+    kind: 'acknowledge',
+    group: request.groupId ? say.group(request.groupId) : '',
+    throttleMillis: response?.throttleTimeMs ?? 0,
+    partitions,
+    isConfirmed: response !== null,
+    share: new ShareActivity(transfers, request),
+  });
+}
+
+/** The members are in the same order as for Produce and Fetch, so that all transfers have one shape in V8. */
+function withoutRecords(own: Pick<Transfer, 'kind' | 'group' | 'throttleMillis' | 'partitions' | 'isConfirmed' | 'share'>): Transfer {
+  const { kind, group, throttleMillis, partitions, isConfirmed, share } = own;
+  return {
+    kind,
+    age: null,
+    group,
     settings: '',
     mark: '',
     waitMillis: 0,
     throttleMillis,
     newSessions: 0,
     partitions,
-    isConfirmed: response?.error === null,
+    isConfirmed,
     overlap: null,
     isRefetch: false,
     refetched: 0,
     batching: null,
+    share,
     errors: null,
   };
 }

@@ -2,6 +2,7 @@ import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collec
 import type { CaptureRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import {
+  type Deliveries,
   type FlowRow,
   type GroupRow,
   type LagMembers,
@@ -17,12 +18,14 @@ import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { brokerAt, isAdvertised } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import { type CommittedOffset, committedOffsetsOf, firstUncommittedOffset, lagAt } from '../entities/offsets.ts';
+import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic, topicAt } from '../entities/topics.ts';
 import { codecsText, isInDoubt, plus } from '../entities/traffic.ts';
 import { commitsSeenUntil, knownLagSums } from '../inference/consumers/lag-coverage.ts';
-import { isAfter } from '../instants.ts';
+import { isAfter, spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
+import type { Server } from '../model/server.ts';
 import type { PartitionChange } from '../model/topics.ts';
 import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -32,6 +35,17 @@ import { bytesOverTime } from './over-time.ts';
 const NAMED_PRODUCERS = 3;
 /** The number of topic rows, and of group rows (one for each group and topic), that `summary` shows. */
 const SUMMARY_ROWS = 10;
+const UNKNOWN_LAG: LagMembers = {
+  lag: null,
+  firstLag: null,
+  lagSeconds: null,
+  lagSecondsAtLeast: null,
+  lastKnown: null,
+  isShareGroup: false,
+};
+
+/** How far a consumer group or a share group has got in a partition. */
+type Offset = CommittedOffset | ShareOffset;
 
 /** The rows of `traffic`: producers, consumers and consumer lag. Within each type of row, the largest comes first. */
 export class TrafficQuery {
@@ -40,6 +54,9 @@ export class TrafficQuery {
   readonly #flows: readonly Flow[];
   /** As they were at the end of the selected time window. */
   readonly #lags: readonly CommittedOffset[];
+  readonly #shareOffsets: readonly ShareOffset[];
+  /** By {@link deliveryKey}. */
+  readonly #deliveries: ReadonlyMap<string, readonly ShareDelivery[]>;
   /** The partition changes after `--until`. */
   readonly #laterChanges: ReadonlyMap<Partition, NonEmpty<PartitionChange>>;
   /** The selected time window in seconds since 1970; null if the capture has no timestamps. */
@@ -56,10 +73,16 @@ export class TrafficQuery {
     const { start, end } = scope.span;
     this.#span = start && end && { start: secondsOf(start), end: secondsOf(end) };
     const fetching = new Set(exchanges && this.#flows.map(({ group }) => group));
-    const tookPart = ({ group, server }: CommittedOffset) =>
+    const tookPart = (group: Group, server: Server) =>
       exchanges === null ||
       (exchanges.isTimeOnly ? start !== null : matches.groups.get(server, group.id) !== undefined || fetching.has(group));
-    this.#lags = committedOffsetsOf(cluster, filteredCounts.offsets).filter((lag) => this.#isChosen(lag.topic, lag.group) && tookPart(lag));
+    this.#lags = committedOffsetsOf(cluster, filteredCounts.offsets).filter(
+      ({ topic, group, server }) => this.#isChosen(topic, group) && tookPart(group, server),
+    );
+    this.#shareOffsets = shareOffsetsIn(cluster, filteredCounts.offsets.shares).filter(
+      ({ topic, group, origin }) => this.#isChosen(topic, group) && tookPart(group, origin.server),
+    );
+    this.#deliveries = indexed(shareDeliveriesIn(cluster, filteredCounts.volumes.shares), deliveryKey);
     const later = cluster.topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
     this.#laterChanges = indexed(later, ({ topic, partition, to }) => topicAt(cluster, topic, to.server).partition(partition));
   }
@@ -81,7 +104,8 @@ export class TrafficQuery {
   }
 
   get totals(): Pick<CaptureRow, 'topics' | 'groups'> {
-    return { topics: new Set(this.#flows.map(({ topic }) => topic)).size, groups: new Set(this.#lags.map(({ group }) => group)).size };
+    const groups = new Set(this.#offsets.map(({ group }) => group));
+    return { topics: new Set(this.#flows.map(({ topic }) => topic)).size, groups: groups.size };
   }
 
   /** The largest topics and groups, for `summary`. */
@@ -127,6 +151,7 @@ export class TrafficQuery {
         recordsRefused: total([flow], 'producer', 'recordsRefused'),
         recordsAborted,
         transactions: committed + aborted === 0 ? null : { committed, aborted },
+        deliveries: flow.shareGroup === null ? null : deliveryMembers(this.#deliveries.get(deliveryKey(flow)) ?? []),
         uncounted,
         errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
         acks,
@@ -142,7 +167,7 @@ export class TrafficQuery {
 
   *partitions(): Generator<PartitionRow> {
     const { volumes, offsets } = this.#scope.filteredCounts;
-    const read = new Set(this.#scope.filter && this.#lags.map(({ topic }) => topic));
+    const read = new Set(this.#scope.filter && this.#offsets.map(({ topic }) => topic));
     const chosen = [...logsOf(this.#cluster, volumes.traffic).values()].filter(
       ({ topic }) => read.has(topic) || this.#isChosen(topic, null),
     );
@@ -176,34 +201,41 @@ export class TrafficQuery {
   }
 
   *groups(most?: number): Generator<GroupRow> {
-    const groups = grouped(this.#lags, ({ group, topic }) => [group.serial, topic.serial]);
-    for (const lags of largestFirst(groups, (each) => lagSum(each) ?? -1).slice(0, most)) {
-      const [{ group, topic }] = lags;
-      const known = lags.filter((lag) => lagOf(lag) !== null);
+    const groups = grouped(this.#offsets, (each) => [each.group.serial, each.topic.serial, isCommitted(each)]);
+    for (const offsets of largestFirst(groups, (each) => lagSum(each) ?? -1).slice(0, most)) {
+      const [first] = offsets;
+      const known = offsets.filter((offset) => lagOf(offset) !== null);
+      const committed = known.filter(isCommitted);
       yield {
         type: 'group',
-        group: group.id,
-        ...topicMembers(topic),
-        partitions: Math.max(lags.length, topic.partitionCount ?? 0),
+        group: first.group.id,
+        ...topicMembers(first.topic),
+        partitions: Math.max(offsets.length, first.topic.partitionCount ?? 0),
         partitionsKnown: known.length,
-        ...this.#lagMembers(known),
-        lagOverTime: this.#lagOverTime(known),
+        ...(isCommitted(first) ? this.#lagMembers(committed) : reportedLagMembers(known.filter(isReported))),
+        lagOverTime: this.#lagOverTime(committed),
       };
     }
   }
 
   *lags(): Generator<LagRow> {
-    for (const lag of largestFirst(this.#lags, (each) => lagOf(each) ?? -1)) {
-      const { group, committed, log } = lag;
+    for (const offset of largestFirst(this.#offsets, (each) => lagOf(each) ?? -1)) {
+      const isKnown = lagOf(offset) !== null;
+      const { value, seen } = isCommitted(offset)
+        ? offset.committed
+        : { value: offset.latest.startOffset, seen: offset.latest.origin.last };
+      const log = isCommitted(offset)
+        ? offset.log
+        : logsOf(this.#cluster, this.#scope.filteredCounts.offsets.traffic).get(offset.partition);
       yield {
         type: 'lag',
-        group: group.id,
-        ...partitionMembers(lag.partition),
-        committed: committed.value,
-        committedTime: committed.seen && isoTime(committed.seen),
+        group: offset.group.id,
+        ...partitionMembers(offset.partition),
+        committed: value,
+        committedTime: seen && isoTime(seen),
         highWatermark: log?.highWatermark.value ?? null,
         highWatermarkTime: log?.highWatermark.seen ? isoTime(log.highWatermark.seen) : null,
-        ...this.#lagMembers(lagOf(lag) === null ? [] : [lag]),
+        ...(isCommitted(offset) ? this.#lagMembers(isKnown ? [offset] : []) : reportedLagMembers(isKnown ? [offset] : [])),
       };
     }
   }
@@ -211,6 +243,10 @@ export class TrafficQuery {
   /** The flows and committed offsets that match the filter. */
   get chosen() {
     return { flows: this.#flows, lags: this.#lags };
+  }
+
+  get #offsets(): readonly Offset[] {
+    return this.#shareOffsets.length === 0 ? this.#lags : [...this.#lags, ...this.#shareOffsets];
   }
 
   #flowsByTopic(): NonEmpty<Flow>[] {
@@ -233,7 +269,7 @@ export class TrafficQuery {
   }
 
   #lagMembers(known: readonly CommittedOffset[]): LagMembers {
-    if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null, lastKnown: null };
+    if (known.length === 0) return UNKNOWN_LAG;
     const end = this.#span?.end ?? null;
     const highWatermarkOf = (lag: CommittedOffset) => lag.log?.highWatermark;
     const behind = known.filter((lag) => firstUncommittedOffset(lag) < (highWatermarkOf(lag)?.value ?? 0));
@@ -246,6 +282,7 @@ export class TrafficQuery {
       lagSeconds: behind.every((lag) => arrival(lag) !== null && this.#knownUntil(lag) === null) ? atLeast : null,
       lagSecondsAtLeast: atLeast,
       lastKnown: this.#lastKnown(known),
+      isShareGroup: false,
     };
   }
 
@@ -285,14 +322,41 @@ function partitionMembers({ topic: { name: topic, id: topicId, clusterId }, inde
   return clusterId === null ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
 }
 
-function lagOf(lag: CommittedOffset): number | null {
+function deliveryKey({ origin, topic }: Flow | ShareDelivery): string {
+  return `${origin.client.serial} ${topic.serial}`;
+}
+
+function deliveryMembers(deliveries: readonly ShareDelivery[]): Deliveries {
+  const { deliveredAgain, highestDeliveryCount, accepted, released, rejected, refused } = totalDeliveries(deliveries);
+  return { deliveredAgain, highestDeliveryCount, accepted, released, rejected, refused };
+}
+
+function isCommitted(offset: Offset): offset is CommittedOffset {
+  return 'committed' in offset;
+}
+
+function isReported(offset: Offset): offset is ShareOffset {
+  return !isCommitted(offset);
+}
+
+/** The lag of a share group. It is as old as the oldest of the latest reports. */
+function reportedLagMembers(known: readonly ShareOffset[]): LagMembers {
+  const lag = lagSum(known);
+  if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
+  const time = isoTime(spanOf(known.map(({ latest }) => latest.origin.last)).first);
+  const firstLag = known.every(({ first }) => first.lag !== null) ? sumOf(known, ({ first }) => first.lag ?? 0) : null;
+  return { ...UNKNOWN_LAG, lag, firstLag, lastKnown: time === null ? null : { time, lag }, isShareGroup: true };
+}
+
+function lagOf(lag: Offset): number | null {
+  if (!isCommitted(lag)) return lag.latest.lag;
   const committed = lag.committed.value;
   const end = lag.log?.highWatermark.value ?? null;
   return committed === null || end === null || end < committed || isInDoubt(lag) ? null : end - committed;
 }
 
-function lagSum(lags: readonly CommittedOffset[]): number | null {
-  return lags.map(lagOf).reduce(plus);
+function lagSum(lags: readonly Offset[]): number | null {
+  return lags.map(lagOf).reduce(plus, null);
 }
 
 /** Whether a flow's counts are known. If no batch was seen, only completely decoded exchanges prove that there were no records. */

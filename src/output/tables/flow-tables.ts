@@ -2,6 +2,7 @@ import { grouped, type NonEmpty } from '../../base/collections.ts';
 import { bytesText, countText, durationText, many, millisText } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type {
+  Deliveries,
   FlowRow,
   GroupRow,
   LagMembers,
@@ -219,6 +220,11 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
     isExtra: true,
     cell: ofFlow((row) => (text(row) === null ? null : cells.muted(text(row) ?? ''))),
   });
+  const deliveries = (heading: string, member: keyof Deliveries, style: 'plain' | 'notable') => ({
+    heading,
+    isNumber: true,
+    cell: ofFlow((row) => (row.deliveries?.[member] ? cells[style](countText(row.deliveries[member])) : null)),
+  });
   const table = tableOf(
     'Producers and consumers',
     lines,
@@ -226,6 +232,10 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
       { heading: 'topic, client (group)', cell: (line) => (typeof line === 'string' ? cells.subject(line) : cells.plain(name(line))) },
       { heading: 'records', isNumber: true, cell: ofFlow((row) => count(row.records, cells)) },
       { heading: 'aborted', isNumber: true, cell: ofFlow((row) => aborted(row, cells)) },
+      deliveries('again', 'deliveredAgain', 'notable'),
+      deliveries('accepted', 'accepted', 'plain'),
+      deliveries('released', 'released', 'notable'),
+      deliveries('rejected', 'rejected', 'notable'),
       { heading: 'bytes', isNumber: true, cell: ofFlow((row) => size(row.bytes, cells)) },
       { heading: 'over time', cell: ofFlow((row) => cells.good(sparkline(row.bytesOverTime))) },
       extra('transactions', transactionsText),
@@ -239,8 +249,16 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
     ],
     cells,
   );
-  const hasAborted = flows.some(({ recordsAborted }) => recordsAborted);
-  return hasAborted ? { ...table, note: 'records include aborted ones, which read_committed consumers drop' } : table;
+  return withNotes(
+    table,
+    flows.some(({ recordsAborted }) => recordsAborted) && 'records include aborted ones, which read_committed consumers drop',
+    flows.some((row) => row.deliveries?.deliveredAgain) && 'again: records that the share group had been given before',
+  );
+}
+
+function withNotes(table: Table, ...notes: readonly (string | false)[]): Table {
+  const note = notes.filter(Boolean).join('; ');
+  return note === '' ? table : { ...table, note };
 }
 
 function transactionsText({ transactions }: FlowRow): string | null {
@@ -249,9 +267,10 @@ function transactionsText({ transactions }: FlowRow): string | null {
 }
 
 /** A flow's errors. They are styled as a failure only if records were refused, and not if retries succeeded. */
-function errorsCell({ recordsRefused, errors, uncounted }: FlowRow, cells: Cells): Cell | null {
+function errorsCell({ recordsRefused, errors, uncounted, deliveries }: FlowRow, cells: Cells): Cell | null {
   const text = [
     ...(recordsRefused ? [`${countText(recordsRefused)} refused`] : []),
+    ...(deliveries?.refused ? [`${many(deliveries.refused, 'acknowledgement')} refused`] : []),
     ...Object.entries(errors).map(([name, times]) => `${name} ×${countText(times)}`),
     ...(uncounted > 0 ? [`not counted: cut or malformed batches ×${countText(uncounted)}`] : []),
   ].join(', ');
@@ -314,8 +333,7 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
     ],
     cells,
   );
-  const notes = [...(rows.some(isPartial) ? ['≥ and ?: the capture lacks the offsets of some partitions'] : []), ...lastKnownNotes(rows)];
-  return notes.length > 0 ? { ...table, note: notes.join('; ') } : table;
+  return withNotes(table, rows.some(isPartial) && '≥ and ?: the capture lacks the offsets of some partitions', ...lastKnownNotes(rows));
 }
 
 function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {
@@ -339,8 +357,7 @@ function lagTable(rows: readonly LagRow[], cells: Cells): Table {
     ],
     cells,
   );
-  const [note] = lastKnownNotes(rows);
-  return note === undefined ? table : { ...table, note };
+  return withNotes(table, ...lastKnownNotes(rows), rows.some(({ isShareGroup }) => isShareGroup) && 'committed is its start offset');
 }
 
 function knownLag({ lag, lastKnown }: LagMembers): number | null {
@@ -361,8 +378,11 @@ function lastKnownColumns<Row extends LagMembers>(cells: Cells) {
   ];
 }
 
-function lastKnownNotes(rows: readonly LagMembers[]): string[] {
-  return rows.some(({ lastKnown }) => lastKnown) ? ['commits after "as of" are not visible in this capture'] : [];
+function lastKnownNotes(rows: readonly LagMembers[]): (string | false)[] {
+  return [
+    rows.some(({ lastKnown, isShareGroup }) => lastKnown && !isShareGroup) && 'commits after "as of" are not visible in this capture',
+    rows.some(({ isShareGroup }) => isShareGroup) && "a share group's lag is as the broker reported it",
+  ];
 }
 
 function behindCell(row: LagMembers, cells: Cells): Cell {

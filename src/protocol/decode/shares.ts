@@ -4,6 +4,9 @@ import type { Bodies } from './views.ts';
 export const ACKNOWLEDGEMENTS = ['gap', 'accepted', 'released', 'rejected', 'renewed'] as const;
 export type Acknowledgement = (typeof ACKNOWLEDGEMENTS)[number];
 
+/** The share session epoch of a request that closes its session (`ShareRequestMetadata.java`). */
+export const FINAL_EPOCH = -1;
+
 /** From `first` up to, but not including, `next`. */
 export interface OffsetRange {
   readonly first: number;
