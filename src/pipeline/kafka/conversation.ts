@@ -254,12 +254,13 @@ export class Conversation implements BufferOwner {
 
   #call(request: PendingRequest, response: Call['response'], reason: Reason | null, waited: Waited | null = null): void {
     if (this.options.traffic === null) return;
-    const { apiKey, apiVersion, correlationId, clientId, bytes, first, last } = request;
+    const { apiKey, apiVersion, correlationId, ordinal, clientId, bytes, first, last } = request;
     const call: Call = {
       connection: this.connection,
       apiKey,
       apiVersion,
       correlationId,
+      ordinal,
       clientId,
       requestBytes: bytes,
       first,
@@ -312,7 +313,8 @@ export class Conversation implements BufferOwner {
     if (!serverSeen) return 'no-server-packets';
     if (this.mayBeLost(request)) return this.#responseGapCause;
     if (this.pending.isOvertaken(request)) return 'not-answered-in-order';
-    return closeReason(cause);
+    // After a client's FIN, the broker may still respond, so the connection stays open here. But the client has stopped waiting.
+    return cause === 'capture-ended' && this.#tcp.lifetime?.end ? 'connection-closed' : closeReason(cause);
   }
 }
 

@@ -151,6 +151,8 @@ export interface Call {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
+  /** See {@link RequestHead.ordinal}. Absent in a call that was rebuilt from its exchange. */
+  readonly ordinal?: number;
   /** Null for a null client id, and where bytes of it are missing. */
   readonly clientId: Uint8Array | null;
   /** Bytes with the size prefix. */
@@ -168,6 +170,8 @@ export interface Call {
 
 /** The facts in a request's header. */
 export interface RequestHead {
+  /** How many requests came before it on its connection, since that was last evicted. */
+  readonly ordinal?: number;
   readonly apiKey: number;
   readonly correlationId: number;
   readonly clientId: Uint8Array | null;
