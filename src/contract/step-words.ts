@@ -9,7 +9,6 @@ import type { StepRow } from './step-row.ts';
 const LISTED_BROKERS = 5;
 /** Shorter durations are not shown. */
 const NOTABLE_MILLIS = 100;
-const MANY_CONNECTIONS = 10;
 
 export function clientHost(step: Pick<StepRow, 'client' | 'clientHost'>): string {
   return step.clientHost ?? hostOf(step.client);
@@ -50,14 +49,12 @@ export function brokersText(steps: readonly StepRow[]): string {
     : `${plural(all.length, 'broker')} ${all.sort((a, b) => Number(a) - Number(b))}`;
 }
 
-/**
- * The duration from a step's first request to its last response. It is omitted for a step of a few connects, where readers would mistake it
- * for the time that connecting took.
- */
-export function spanText({ kind, count, isStall, firstTime, lastTime }: StepRow): string {
+/** The duration from a step's first request to its last response. */
+export function spanText({ kind, isStall, firstTime, lastTime }: StepRow): string {
   // A stall already has its duration in its text, and the span of its packets would show a second, different one.
   if (isStall) return '';
-  if (kind === 'connection' && count < MANY_CONNECTIONS) return '';
+  // Readers would mistake it for the time that connecting took. The text says when the last of several connections was opened or closed.
+  if (kind === 'connection') return '';
   const millis = Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '');
   return millis >= NOTABLE_MILLIS ? durationText(millis) : '';
 }

@@ -111,7 +111,9 @@ export function closeEntry(
   const api = joined(' ', codeName(apiNames, (pending ?? last)?.apiKey ?? -1), by === 'server' && pending && `v${pending.apiVersion}`);
   const request = cutsResponse ? `the response to ${api}` : api;
   const lastSeen = history.followsGap || !last ? 'unread data' : request;
-  const moment = pending ? `${waited < 0 ? 'before' : 'during'} ${request}` : `after ${lastSeen}`;
+  // Rounding to whole seconds gives the closes after one timeout the same note.
+  const during = waited > SLOW_MILLIS && !cutsResponse ? `${durationText(Math.round(waited / 1000) * 1000)} into` : 'during';
+  const moment = pending ? `${waited < 0 ? 'before' : during} ${request}` : `after ${lastSeen}`;
   const verb = beganWithReset ? 'reset' : 'closed';
   const text: ConnectionEvent['text'] = (count, { notes, hasForeignResets }) => {
     const when = count === 1 && waited >= 0 && !cutsResponse ? `${durationText(waited)} into ${request}` : listed(notes);

@@ -17,7 +17,7 @@ export interface NetworkEntry extends Entry {
   readonly stream: number;
 }
 
-const CLOSERS = { 'closed-by-client': 'client', 'closed-by-server': 'server', 'reset-by-network': 'something in between' };
+const CLOSERS = { 'closed-by-client': 'client', 'closed-by-server': 'server', 'reset-by-network': 'a firewall or proxy' };
 
 type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
@@ -133,7 +133,7 @@ function unreadEntries(facts: Connection): NetworkEntry[] {
 function stallText(stall: Stall, time: string): string {
   const { kind, sender, retransmissions, evidence, ttls } = stall;
   if (kind === 'foreign-reset')
-    return `the ${sender} got a reset from something in between${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
+    return `the ${sender} got a reset from a firewall or proxy${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
   if (kind === 'zero-window') return `stall: the ${otherSide(sender)} did not read for ${time} (zero window)`;
   if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
   return clauses(

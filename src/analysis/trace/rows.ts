@@ -59,7 +59,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     const text = joined('; ', stepText(step, traceFacts), isLong && `sent ${durationText(waited)} before the end`);
     const row: StepRow = {
       type: 'step',
-      kind: isOverdue ? 'error' : kindOf(step, isLong, shown),
+      kind: isOverdue ? 'error' : kindOf(step, isLong || step.wasAbandoned, shown),
       firstTime: isoTime(first),
       lastTime: isoTime(last),
       ...packets.ref(first),

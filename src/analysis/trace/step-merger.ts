@@ -106,6 +106,7 @@ export class StepMerger {
       timing: null,
       memberStreams: null,
       restarts: 0,
+      wasAbandoned: false,
     };
     this.steps.push(step);
     if (!this.#openSteps.has(apiKey)) this.#openSteps.set(apiKey, new Map());

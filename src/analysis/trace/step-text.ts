@@ -13,6 +13,8 @@ import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import type { Step } from './step.ts';
 
 const SHOWN_REQUESTS = 2;
+/** A trace shows times in whole seconds. */
+const SAME_TIME_MILLIS = 1000;
 /** If a run of fetches ends with no records for longer than this, the text says so. */
 const NO_RECORDS_MILLIS = 30_000;
 
@@ -29,14 +31,16 @@ export interface TraceFacts {
 
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
 export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAgain }: TraceFacts): string {
-  const { entry, count, notes, restarts, pauseMillis, isRecurring, maxLatencyMillis } = step;
+  const { entry, count, first, last, notes, restarts, pauseMillis, isRecurring, maxLatencyMillis } = step;
   const { connectionEvent, transfer, description, apiKey, isLate } = entry;
   const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
+  const isSpread = entry.mergeRule.kind === 'connection' && count > 1 && elapsed(first, last) >= SAME_TIME_MILLIS;
   return joined(
     '; ',
     connectionEvent === null
       ? `${head} ${transfer === null ? requestsText(step, lacksOffsetAgain) : runText(step, transfer)}`
       : clauses(connectionEvent.text(count, { notes: [...notes], restarts, hasForeignResets }), departed && departureText(departed)),
+    isSpread && `spread over ${durationText(elapsed(first, last))}`,
     step.aborts && abortsText(step.aborts),
     step.timing?.text(transfer?.kind, isRecurring),
     isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,

@@ -97,6 +97,8 @@ export interface Step {
   memberStreams: number[] | null;
   /** For reconnects: how many of them were restarts. */
   restarts: number;
+  /** The connection was closed after a request of this step had waited long for its response. */
+  wasAbandoned: boolean;
 }
 
 export function connectionEventEntry(

@@ -17,12 +17,13 @@ import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { hasSeveralClusters } from '../entities/brokers.ts';
 import { interned } from '../entities/interned.ts';
-import { isAfter } from '../instants.ts';
+import { elapsed, isAfter } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
 import { PerCluster } from '../model/per-cluster.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { Scope } from '../scope/scope.ts';
+import { TIMEOUT_MILLIS } from '../timings.ts';
 import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { ConnectionHistory, closeEntry, connectEntry, reconnectEntry } from './connection-steps.ts';
@@ -51,6 +52,8 @@ export interface TracedClient {
 class TracedConnection extends ConnectionHistory {
   client: TracedClient | null = null;
   isChosen = false;
+  /** The step of {@link pending}. */
+  pendingStep: Step | undefined;
 }
 
 /** With its profile in the model. */
@@ -112,6 +115,7 @@ export class Tracer {
     if (entry.transfer !== null) client.lastTransfer = entry.first;
     if (reason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
     this.#add(client, entry, reason);
+    if (traced.pending === traced.last) traced.pendingStep = client.merger.latest(entry);
   }
 
   /** A request of an API that Apache Kafka doesn't have. */
@@ -139,6 +143,7 @@ export class Tracer {
     const traced = this.#tracedConnections.get(connection);
     if (!traced?.client || this.stoppedAt !== null) return;
     const kept = { ...closing, at: copyPosition(closing.at) };
+    if (traced.pendingStep && elapsed(traced.pending?.first ?? null, kept.at) >= TIMEOUT_MILLIS) traced.pendingStep.wasAbandoned = true;
     if (this.#isInWindow(kept.at) && (traced.isChosen || this.choosesAllOf(connection, traced.client.client.id)))
       this.#add(traced.client, closeEntry(connection, kept, traced));
   }
