@@ -104,6 +104,8 @@ export class LifeCycle {
     else if (isAfter(this.first.first, origin.first)) this.first = origin;
     const start = this.#possibleStart;
     if ((this.#isPastBootstrap && start === null) || handshakeApis.has(apiKey)) return;
+    // Any broker can serve InitProducerId and telemetry, so a new process may send these before it asks for the brokers.
+    if (start !== null && preparingApis.has(apiKey) && !discoveryApis.has(apiKey)) return;
     if (start !== null && discoveryApis.has(apiKey)) this.#started(start);
     else if (!this.#hasStarted) this.wasRunning = true;
     this.#possibleStart = null;
