@@ -51,7 +51,14 @@ export interface LateResponse {
 
 /** An exchange that may make one side close the connection: a Produce with acks=0, or a response that may be too large for the client. */
 export type CloseTrigger = { readonly origin: Origin } & (
-  | { readonly kind: 'acks-0'; readonly topics: readonly string[] }
+  | {
+      readonly kind: 'acks-0';
+      readonly topics: readonly string[];
+      readonly bytes: number;
+      /** The number of such requests before this one on the connection, and the size of the largest. */
+      readonly earlier: number;
+      readonly earlierBytes: number;
+    }
   | {
       readonly kind: 'large-response';
       readonly at: PacketPosition;

@@ -78,10 +78,14 @@ export const connections: Reader = {
     if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr });
   },
 
-  Produce({ origin, requestOutline: request, session }, cluster) {
+  Produce({ origin, requestOutline: request, session, decoded }, cluster) {
     if (request?.acks !== 0) return;
     const topics = request.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
-    cluster.connections.closeTriggers.set(session.connection.stream, { kind: 'acks-0', origin, topics });
+    const bytes = decoded.exchange.request.size;
+    const { unacknowledgedProduces: earlier, largestUnacknowledgedBytes: earlierBytes } = session;
+    cluster.connections.closeTriggers.set(session.connection.stream, { kind: 'acks-0', origin, topics, bytes, earlier, earlierBytes });
+    session.unacknowledgedProduces++;
+    session.largestUnacknowledgedBytes = Math.max(earlierBytes, bytes);
   },
 
   watch(watched, cluster) {

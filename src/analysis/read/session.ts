@@ -25,7 +25,7 @@ export class Session {
   hasGap = false;
   /** The open hole, from when bytes go missing until the next complete exchange. */
   hole: Hole | null = null;
-  /** The client sent more than ApiVersions, SASL and Metadata on this connection. */
+  /** The client sent more than bootstrap requests on this connection. */
   isBootstrapped = false;
   /** Its latest ApiVersions was refused. */
   isUnnegotiated = false;
@@ -36,6 +36,9 @@ export class Session {
   firstAnswered: PacketPosition | null = null;
   /** The latest request that was declared unanswered since the latest response. */
   unanswered: Unanswered | null = null;
+  /** The number of Produce requests with acks=0, and the size of the largest. */
+  unacknowledgedProduces = 0;
+  largestUnacknowledgedBytes = 0;
   /** The DescribeConfigs statistics whose number of connections already includes this one. */
   configClients: WeakSet<ConfigClient> | null = null;
   /** Both are set at the connection's first call. */

@@ -1,0 +1,31 @@
+import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+
+/** A smaller difference in size may be a coincidence. */
+const MIN_FACTOR = 2;
+
+/** How the Produce requests with acks=0 that were followed by a close differ in size from the others of their clients. */
+export interface OversizedProduces {
+  readonly sizes: readonly number[];
+  readonly others: number;
+  readonly largestOtherBytes: number;
+}
+
+/** The last Produce with acks=0 of each connection. */
+const lastProduces = derived(({ connections }) =>
+  indexed(
+    [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0'),
+    ({ origin }) => origin.client,
+  ),
+);
+
+/** Null unless all of `closing` are far larger than all other such requests that are known. */
+export function oversizedProduces(cluster: Cluster, closing: readonly Origin[]): OversizedProduces | null {
+  const origins = new Set(closing);
+  const all = [...new Set(closing.map(({ client }) => client))].flatMap((client) => lastProduces(cluster).get(client) ?? []);
+  const sizes = all.flatMap(({ origin, bytes }) => (origins.has(origin) ? bytes : []));
+  const others = sumOf(all, ({ earlier }) => earlier + 1) - sizes.length;
+  const largestOtherBytes = maxOf(all, ({ origin, bytes, earlierBytes }) => Math.max(earlierBytes, origins.has(origin) ? 0 : bytes));
+  return others > 0 && sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes) ? { sizes, others, largestOtherBytes } : null;
+}
