@@ -25,7 +25,7 @@ export type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
  * - `refused`: the server answered the SYN with a reset.
  * - `unanswered`: the SYN was retransmitted and got no reply.
  * - `closed-by-client`, `closed-by-server`: that side sent the first FIN or reset.
- * - `reset-by-network`: something in between, such as a firewall, sent a reset.
+ * - `reset-by-network`: a firewall or proxy on the path sent a reset.
  * - `open`: the capture shows no end. That proves nothing unless `wouldShowClosing` (inference/coverage.ts) is true.
  */
 export type Outcome = 'refused' | 'unanswered' | `closed-by-${Side}` | 'reset-by-network' | 'open';

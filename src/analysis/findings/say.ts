@@ -191,6 +191,12 @@ export function bytes(count: number): Message {
   return plain(quantities.sizeText(count));
 }
 
+/** `2 MiB` if all amounts read alike, else the smallest: `2 MiB or more`. */
+export function atLeast(amounts: readonly number[], phrase: (amount: number) => Message): Message {
+  const least = phrase(amounts.reduce((one, other) => Math.min(one, other)));
+  return amounts.every((each) => messageText(phrase(each)) === messageText(least)) ? least : message`${least} or more`;
+}
+
 /** `a, b, c and 7 more`, without duplicates. */
 export function listed(items: readonly Message[]): Message {
   if (items.length === 1) return items[0] as Message;

@@ -12,15 +12,16 @@ export interface AdvertisedAddress extends Pick<Server, 'address' | 'host' | 'po
   readonly isName: boolean;
 }
 
-/** A client that has sent only bootstrap requests so far: ApiVersions, SASL and Metadata. */
+/** A client that has sent only bootstrap requests so far (`preparingApis`). */
 export interface Bootstrap {
   readonly origin: Origin;
   /** The first few broker addresses that were advertised to the client; empty if the server has no Metadata API. */
   readonly advertised: readonly AdvertisedAddress[];
   /** The client runs on another host than the server. */
   readonly isRemote: boolean;
-  /** The number of its Metadata requests for topics that exist. */
+  /** The number of its Metadata requests that got no error, and whether any of them named a topic. */
   requests: number;
+  namesTopics: boolean;
   last: PacketPosition;
 }
 

@@ -1,11 +1,12 @@
 import { indexed } from '../../base/collections.ts';
 import { isIP } from '../../base/platform/node.ts';
 import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
-import { apiNames, METADATA, preLoginApis } from '../../protocol/schema/api-keys.ts';
+import { apiNames, METADATA } from '../../protocol/schema/api-keys.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
 import { endpointOf } from '../model/brokers.ts';
 import type { Origin } from '../model/clients.ts';
+import { preparingApis } from '../model/life-cycle.ts';
 import type { Reader } from './reader.ts';
 
 const LISTED_ADDRESSES = 3;
@@ -27,7 +28,7 @@ export const offers: Reader = {
     };
   },
   request(apiKey, clientId, first, session, { clients, bootstraps }) {
-    if (session.isBootstrapped || apiKey === METADATA || preLoginApis.has(apiKey)) return;
+    if (session.isBootstrapped || preparingApis.has(apiKey)) return;
     const origin = session.origin(clients, clientId, apiKey, first, first);
     const { client, server } = origin;
     session.isBootstrapped = client.isBootstrapped = true;
@@ -55,8 +56,9 @@ export const bootstraps: Reader = {
     if (origin.client.isBootstrapped || brokers.length === 0) return;
     const bootstrap = model.unfinished.ensure(origin.client, () => newBootstrap(origin, brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.
-    if (!request?.topics?.length || response.topics.some(({ errorCode }) => errorCode !== 0)) return;
+    if (response.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
+    bootstrap.namesTopics ||= Boolean(request?.topics?.length);
     bootstrap.last = origin.last;
   },
   DescribeConfigs({ origin, response }, cluster) {
@@ -76,5 +78,5 @@ function newBootstrap(origin: Origin, brokers: readonly { readonly address: stri
     const host = hostOf(address);
     return { address, host, port: portOf(address), isLoopback: isLoopback(address), isName: isIP(host) === 0 };
   });
-  return { origin, advertised, isRemote: isRemote(origin), requests: 0, last: origin.last };
+  return { origin, advertised, isRemote: isRemote(origin), requests: 0, namesTopics: false, last: origin.last };
 }

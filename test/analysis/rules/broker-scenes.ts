@@ -1,6 +1,6 @@
 import { connectionFrom, exchange, ordersMetadata, unanswered } from '../cluster-lab.ts';
 import { describe, type ScriptedConnection } from '../lab.ts';
-import { batch, fetch, produce } from '../traffic-lab.ts';
+import { batch, fetch, idOf, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
 const BROKER_3 = '10.0.0.3:9092';
@@ -31,6 +31,19 @@ const heartbeat = (wantShutDown: boolean) =>
     ],
     { server: '10.0.0.7:9093' },
   );
+const registration = connectionFrom(
+  '3',
+  [
+    exchange(
+      40,
+      'BrokerRegistration',
+      0,
+      { brokerId: 3, clusterId: 'cluster-a', incarnationId: idOf('3'), listeners: [], features: [], rack: null },
+      { brokerEpoch: 2 },
+    ),
+  ],
+  { server: '10.0.0.7:9093' },
+);
 const follower = (times: number[], more: Partial<ScriptedConnection> = { closedBy: null }) =>
   connectionFrom(
     'f',
@@ -59,6 +72,20 @@ export const brokerScenes: readonly Scene[] = [
     trigger: [monitor, ...closedAt(10), refusedAt(12)],
     script: /^problem: .* The broker was not seen again\.$/,
     nearMiss: [monitor, ...closedAt(10), refusedAt(12), servedAt(4, 30)],
+  },
+  {
+    code: 'broker-stopped',
+    about: 'is not called gone if it registers with the controller again',
+    trigger: [monitor, ...closedAt(10), refusedAt(12), registration],
+    script: /^problem: .* 1 connection attempt failed\.$/,
+    nearMiss: [monitor, registration],
+  },
+  {
+    code: 'given-up',
+    about: 'a client that closed its half of the connection is not still waiting',
+    trigger: [monitor, { script: waiting, closedAt: 32, isHalfClosed: true }],
+    script: /the client gave up and closed the connection after waiting 30 s/i,
+    nearMiss: [monitor, { script: waiting, closedBy: null }],
   },
   {
     code: 'broker-stopped',

@@ -1,5 +1,5 @@
 import { bigEndian, concat } from '../../helpers/packets.ts';
-import { connectionFrom, ordersMetadata, unanswered } from '../cluster-lab.ts';
+import { connectionFrom, exchange, ordersMetadata, unanswered } from '../cluster-lab.ts';
 import {
   apiVersions,
   describe,
@@ -37,6 +37,19 @@ const attempt = (server: string, syn: 'refused' | 'ignored', retransmissions = 0
 const probes = (length: number) => Array.from({ length }, (_, index) => connectionFrom('probe', [], { closedAt: index + 1 }));
 const byName = [1, 2, 3, 4, 5, 6].map((at) => ordersMetadata(at, { host: 'kafka-N.example' }));
 const local = metadata(1, [[1, 'localhost', 9092]]);
+const wrongPort = (server: string) =>
+  connectionFrom(
+    'ops',
+    [1, 2, 3, 4, 5].map((at) => metadata(at, [[1, '10.0.0.1', 9093]])),
+    { server },
+  );
+const producerId = exchange(
+  1.5,
+  'InitProducerId',
+  1,
+  { transactionalId: null, transactionTimeoutMs: 1 },
+  { producerId: 1, producerEpoch: 0 },
+);
 const authenticate = saslAuthenticate(2, '\0ann\0pass');
 const loginFor60s = [saslHandshake(1, 'PLAIN'), { ...authenticate, response: { ...authenticate.response, sessionLifetimeMs: 60_000 } }];
 const largeFetch = (at: number) =>
@@ -118,14 +131,15 @@ export const connectionScenes: readonly Scene[] = [
     code: 'advertised-unreachable',
     about: 'a name, unless the client goes on',
     trigger: [connectionFrom('app', byName)],
-    script: /^problem: Client "app" never connected .* \| Broker 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
+    script:
+      /^problem: Client "app" did not get from the bootstrap server .* \| Broker 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
     nearMiss: [connectionFrom('app', [...byName, read(8)])],
   },
   {
     code: 'advertised-unreachable',
     about: 'a name, unless another client of the host works with that listener',
     trigger: [connectionFrom('probe', byName), connectionFrom('shop', [written], { server: '10.0.0.1:9093' })],
-    script: /^problem: Client "probe" never connected/,
+    script: /^problem: Client "probe" did not get from the bootstrap server/,
     nearMiss: [connectionFrom('probe', byName), connectionFrom('shop', [written])],
   },
   {
@@ -135,14 +149,14 @@ export const connectionScenes: readonly Scene[] = [
       connectionFrom('probe', byName),
       connectionFrom('shop', [metadata(1, [[1, '10.0.1.1', 9092]], 'other'), written], { server: '10.0.1.1:9092' }),
     ],
-    script: /^problem: Client "probe" never connected/,
+    script: /^problem: Client "probe" did not get from the bootstrap server/,
     nearMiss: [connectionFrom('probe', byName), connectionFrom('shop', [written], { server: '10.0.0.2:9092' })],
   },
   {
     code: 'advertised-unreachable',
     about: 'localhost, unless a port is forwarded',
     trigger: [{ script: [local] }],
-    script: /Client "tool" .* never connected .* On host 10.0.0.9, a loopback address leads to the client's own host/,
+    script: /Client "tool" did not get from the bootstrap server .* On host 10.0.0.9, a loopback address leads to the client's own host/,
     nearMiss: [{ script: [local] }, served],
   },
   {
@@ -151,6 +165,38 @@ export const connectionScenes: readonly Scene[] = [
     trigger: [{ script: [local] }],
     script: /localhost:9092/,
     nearMiss: [{ client: '10.0.0.1:40000', script: [local] }],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'another port, unless that accepts connections',
+    trigger: [wrongPort('10.0.0.1:9092')],
+    script: /^problem: .* at 10.0.0.1:9093 .* Probably the advertised port is wrong/,
+    nearMiss: [wrongPort('10.0.0.1:9092'), wrongPort('10.0.0.1:9093')],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'a producer id is part of the bootstrap, unlike a Produce',
+    trigger: [{ script: [local, producerId] }],
+    script: /sent only bootstrap requests/,
+    nearMiss: [{ script: [local, producerId, written] }],
+  },
+  {
+    code: 'connection-refused',
+    about: 'a port that accepts other connections meanwhile is not called closed',
+    trigger: [
+      attempt('10.0.0.1:9092', 'refused'),
+      connectionFrom('other', [read(2), read(9)]),
+      { ...attempt('10.0.0.1:9092', 'refused'), client: '10.0.0.9:39000', closedAt: 5 },
+    ],
+    script: /refused 2 connections from host 10.0.0.9\. It accepted other connections in that time\.$/,
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'after different idle times, the shortest is given',
+    trigger: [closedAfter(read(1), unanswered(read(201))), { ...closedAfter(read(300), unanswered(read(390))), client: '10.0.0.9:39000' }],
+    script: /^problem: .* closed 2 connections that had been idle for 90 s or more/,
+    nearMiss: [closedAfter(read(1), read(201))],
   },
   {
     code: 'never-acknowledged',
@@ -319,7 +365,7 @@ export const connectionScenes: readonly Scene[] = [
     code: 'responses-out-of-order',
     about: 'left out',
     trigger: [pipelined(2)],
-    script: /never responded to 1 request.* DescribeConfigs/,
+    script: /has no response to 1 earlier request.* DescribeConfigs/,
     nearMiss: [pipelined(1)],
   },
   {

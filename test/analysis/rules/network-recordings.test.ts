@@ -28,11 +28,7 @@ for (const [captures, chain, script] of cases) {
 
 const UNDECIDED = 'The capture lacks the TCP evidence to tell the broker from the network';
 for (const [capture, code, script] of [
-  [
-    recording('partition-at-client'),
-    'broker-unresponsive',
-    `was not heard from for 13.4 s, while its connections stayed open. ${UNDECIDED}`,
-  ],
+  [recording('partition-at-client'), 'broker-unresponsive', `was not heard from for 13.4 s, although requests were waiting. ${UNDECIDED}`],
   [recording('idle-reset-at-client'), 'closed-unanswered', `got no response .* A reset ended 4 connections .* ${UNDECIDED}`],
   [recording('mtu-produce-at-client'), 'answer-overdue', `Produce requests? .* had no response .* The wait for broker .*\\. ${UNDECIDED}`],
   ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'closed all its connections at once. It stopped'],

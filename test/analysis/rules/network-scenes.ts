@@ -23,6 +23,7 @@ const apiKeys = [3, 18, 32].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion
 const hello = (at: number) => ({ ...apiVersions(at, 'kgo', 'v1'), response: { errorCode: 0, throttleTimeMs: 0, apiKeys } });
 const rejected = each(3, (at) => connectionFrom('late', [unanswered(hello(at))], { closedBy: 'server' }));
 const oneRecord = (at: number) => connectionFrom('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
+const leaked = (at: number): ScriptedConnection => ({ ...oneRecord(at), closedBy: null });
 /**
  * A connection with TLS records of these sizes, sent alternately by the client and the server. The first two are handshake records, and the
  * rest are application data.
@@ -129,7 +130,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'reset-in-transit',
     about: "unlike a reset with the server's TTL",
     trigger: reset(255),
-    script: /^problem: Something between .* TTL 255, while the server's packets have TTL 64. .* idle for 9 s, and 1 had data in flight/,
+    script:
+      /^problem: A firewall or proxy reset .* TTL 255, while the server's packets have TTL 64. .* idle for 9 s, and 1 had data in flight/,
     also: ['capture-incomplete'],
     nearMiss: reset(64),
   },
@@ -211,8 +213,22 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'connection-churn',
     about: 'a producer for each record',
     trigger: each(30, oneRecord),
-    script: /^notice: .* Client "shop" .* opened 30 connections .* 30 carried a single Produce/,
+    script: /^notice: .* Client "shop" .* opened 30 connections .* Each was closed within .* 30 connections carried a single Produce/,
     nearMiss: each(29, oneRecord),
+  },
+  {
+    code: 'connection-churn',
+    about: 'connections that stay open are counted too',
+    trigger: [...each(30, (at) => connectionFrom('shop', [hello(at)])), ...each(29, leaked)],
+    script: /opened 59 connections .* 30 of them were closed within .* 29 of them were still open at the end .* does not close it\.$/,
+    nearMiss: [...each(15, (at) => connectionFrom('shop', [hello(at)])), ...each(14, leaked)],
+  },
+  {
+    code: 'connection-churn',
+    about: 'producers that are never closed, unless they are used again',
+    trigger: each(30, leaked),
+    script: /opened 30 connections .* Each was still open at the end of the capture\. 30 connections carried a single Produce/,
+    nearMiss: each(30, (at) => ({ ...leaked(at), script: [...leaked(at).script, ...leaked(at + 40).script] })),
   },
   {
     code: 'closed-after-handshake',

@@ -3,11 +3,12 @@ import { apiKeysOf, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts'
 import { brokerCount, mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { type Outage, outages } from '../../inference/brokers/outages.ts';
+import { brokerOf, type Outage, outages } from '../../inference/brokers/outages.ts';
 import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { elapsed } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
+import { EARLY_MILLIS } from '../../timings.ts';
 import { describeOutage } from './shared/outage-finding.ts';
 
 const quorumApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerHeartbeat');
@@ -27,7 +28,7 @@ export const brokerStopped: Rule = {
       const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
       const isHarmless = mayHaveFailedOver(cluster, outage, failed);
       const { title, text } = describeStop(cluster, outage, broker, listener);
-      const isGone = outage.kind === 'stopped' || closed.length > 0;
+      const isGone = (outage.kind === 'stopped' || closed.length > 0) && !isSeenAgain(cluster, outage);
       yield {
         ...fields,
         title,
@@ -95,6 +96,16 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
       message`it stopped, but the capture ${mayHaveMissedHandover(cluster, outage) ? 'began too late to' : 'does not'} show how`,
     ],
   };
+}
+
+/** Whether another listener of the broker responded after the stop, or the broker registered with the controller. */
+function isSeenAgain(cluster: Cluster, outage: Outage): boolean {
+  const { nodeId, seenAt, stops, first } = outage;
+  const starts = cluster.servers.announcements
+    .all()
+    .filter((each) => each.kind === 'start' && each.nodeId === nodeId && mayBeOneCluster(cluster, each.server, seenAt));
+  const responses = [...brokerOf(cluster, outage).servers, ...outage.servers].map((server) => cluster.servers.of(server).lastResponse);
+  return [...starts.map(({ at }) => at), ...responses].some((at) => elapsed(stops[0]?.at ?? first, at) > EARLY_MILLIS);
 }
 
 /** The servers that transferred records. */

@@ -8,7 +8,7 @@ import { serverSilences } from '../../inference/brokers/silent-servers.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { runsOf } from '../../inference/network/path-faults.ts';
 import { clientsOf, pathKey } from '../../inference/network/paths.ts';
-import { inOrder, spanOf } from '../../instants.ts';
+import { elapsed, inOrder, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { EARLY_MILLIS } from '../../timings.ts';
 import { describeOutage } from './shared/outage-finding.ts';
@@ -46,14 +46,20 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
     };
   }
   const account = lacksTcpEvidence(cluster, seenAt)
-    ? [message`${listener} was not heard from ${time}, while its connections stayed open`, NO_TCP_EVIDENCE]
+    ? [message`${listener} was not heard from ${time}, although requests were waiting`, NO_TCP_EVIDENCE]
     : [
-        message`${listener} responded to nothing ${time}, while its connections stayed open`,
+        message`${listener} responded to nothing ${time}, although requests were waiting`,
         message`it was probably frozen${seenAt.isShared ? ', or cut off from a proxy in front of it' : ''}`,
       ];
+  // Another listener of the broker may have responded.
+  const isWhole = fields.about.brokers.every(({ servers }) =>
+    servers.every(
+      (server) => outage.servers.includes(server) || !(elapsed(outage.first, cluster.servers.of(server).lastResponse) > EARLY_MILLIS),
+    ),
+  );
   return {
     ...common,
-    title: message`no response came from ${broker} ${time}`,
+    title: message`no response came from ${isWhole ? broker : listener} ${time}`,
     text: [...account, ...ending],
     evidence: { view: 'trace', server: seenAt },
   };

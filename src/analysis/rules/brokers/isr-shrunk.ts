@@ -51,7 +51,7 @@ function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Fin
     periods.filter(({ back }) => back === null),
     ({ partition }) => partition,
   );
-  const verb = periods.some(({ before }) => before !== null) ? 'left' : 'was missing from';
+  const verb = periods.every(({ before }) => before !== null) ? 'left' : 'was missing from';
   const isOne = partitions.length === 1;
   return {
     title: message`${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,

@@ -63,7 +63,8 @@ function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 
     text: [
       message`${which} had no leader`,
       message`the last ${oldLeaders.length === 1 ? 'leader was' : 'leaders were'} ${say.brokers(oldLeaders)}`,
-      moves.every(({ back }) => back !== undefined) && message`the capture shows a leader again after ${say.duration(millis)}`,
+      moves.every(({ back }) => back !== undefined) &&
+        message`the capture shows a leader again ${moves.length === 1 ? 'after' : 'within'} ${say.duration(millis)}`,
     ],
     about: { brokers: oldLeaders, topics },
     harm: { kind: 'blocked', clients: 1, millis, effect },

@@ -2,6 +2,7 @@ import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/co
 import { message, plain } from '../../../contract/message.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -24,7 +25,7 @@ export const advertisedUnreachable: Rule = {
   code: 'advertised-unreachable',
   docs: {
     title: 'Unreachable advertised listener',
-    what: "Brokers advertise an address that their clients cannot use, such as localhost or a container's name.",
+    what: "Brokers advertise an address that their clients cannot use, such as localhost, a container's name or a wrong port.",
     routineWhen: 'The client only wanted metadata, or its other connections are not in the capture.',
     action:
       'If brokers or other clients rely on the advertised address, add a listener for these clients. Otherwise set ' +
@@ -60,15 +61,28 @@ function serversUsedBy(cluster: Cluster, host: string, bootstrapServer: Server):
   );
 }
 
-function neverLeftBootstrap(cluster: Cluster, { origin, advertised, isRemote, requests, last }: Bootstrap): boolean {
+const acceptingAddresses = derived(
+  (cluster) => new Set(tcpConnections(cluster).flatMap(({ answer, server }) => (answer === 'accepted' ? server.address : []))),
+);
+
+function neverLeftBootstrap(cluster: Cluster, bootstrap: Bootstrap): boolean {
+  const { origin, advertised, isRemote, requests, namesTopics, last } = bootstrap;
   const { client, server } = origin;
   if (advertised.length === 0) return false;
+  const keepsAsking = requests >= MIN_REQUESTS && elapsed(origin.last, last) < requests * RETRY_MILLIS;
+  const used = serversUsedBy(cluster, client.host, server);
+  if (hasOtherPort(bootstrap))
+    return keepsAsking && used.length === 0 && !advertised.some(({ address }) => acceptingAddresses(cluster).has(address));
   // An advertised `localhost` can work through a forwarded port, but in that case some remote client gets past its bootstrap.
   if (advertised.every(({ isLoopback }) => isLoopback)) return isRemote && !cluster.bootstraps.reached.has(server);
-  const keepsAsking = requests >= MIN_REQUESTS && elapsed(origin.last, last) < requests * RETRY_MILLIS;
   // If another client on the host uses this listener, the names do resolve there, and this client is only a probe.
-  const isReachable = serversUsedBy(cluster, client.host, server).some((used) => advertised.some(({ port }) => port === used.port));
-  return keepsAsking && !isReachable && advertised.every(({ isName }) => isName);
+  const isReachable = used.some((each) => advertised.some(({ port }) => port === each.port));
+  return keepsAsking && namesTopics && !isReachable && advertised.every(({ isName }) => isName);
+}
+
+/** Whether the server advertises only its own host, but not the port on which it responded. A capture of that port shows no refusal. */
+function hasOtherPort({ origin: { server }, advertised, isRemote }: Bootstrap): boolean {
+  return advertised.every(({ host, port, isLoopback }) => port !== server.port && (isLoopback ? !isRemote : host === server.host));
 }
 
 function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
@@ -77,14 +91,17 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
   const hosts = unique(clients, ({ host }) => host);
   const where = message`${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))}`;
   const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
+  const cause = hasOtherPort(group[0])
+    ? message`probably the advertised port is wrong, since the server responded on another one`
+    : advertised.every(({ isLoopback }) => isLoopback)
+      ? message`on ${where}, a loopback address leads to the client's own host`
+      : message`probably ${where} cannot resolve or reach the advertised ${say.plural(advertised.length, 'name')}`;
   return {
-    title: message`${clientsInBrief(clients)} never connected to the advertised brokers`,
+    title: message`${clientsInBrief(clients)} did not get from the bootstrap server to the advertised brokers`,
     text: [
       message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
-      message`${say.clients(clients)} got this metadata, but never connected to an advertised address`,
-      advertised.every(({ isLoopback }) => isLoopback)
-        ? message`on ${where}, a loopback address leads to the client's own host`
-        : message`probably ${where} cannot resolve or reach the advertised ${say.plural(advertised.length, 'name')}`,
+      message`${say.clients(clients)} got this metadata, but sent only bootstrap requests in the capture`,
+      cause,
     ],
     about: { servers: [origin.server, ...advertised.map(({ address }) => serverAt(cluster, address))], clients, hosts },
     showValuesOf,
@@ -102,7 +119,7 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
   const count = sumOf(group, (each) => each.count);
   const [names, hosts] = [unique(group, ({ name }) => name), unique(group, ({ host }) => host)];
   const errors = say.listed(group.map(({ error }) => plain(error)));
-  // An idempotent producer gets its producer id from the bootstrap server, so its bootstrap counts as finished even if it is stuck.
+  // A consumer may reach its coordinator, so its bootstrap counts as finished even if it is stuck.
   const idle = hosts
     .filter((host) => serversUsedBy(cluster, host, origin.server).length === 0)
     .flatMap((host) => cluster.network.useOf(host, origin.server)?.clients ?? []);

@@ -26,10 +26,7 @@ export const closedAfterHandshake: Rule = {
       return {
         title: message`${briefHosts} lost ${connections} right after the TLS handshake`,
         text: [
-          message`${clients} opened ${connections} to ${server}`,
-          mayHaveLoggedIn
-            ? message`each was closed after the TLS handshake and a few small messages`
-            : message`each was closed as soon as the TLS handshake ended`,
+          message`${connections} from ${clients} to ${server} ended ${mayHaveLoggedIn ? 'after the TLS handshake and a few small messages' : 'as soon as the TLS handshake was complete'}`,
           mayHaveLoggedIn ? message`probably the SASL login failed` : message`probably the server rejected the client certificate`,
           message`this is inferred from sizes and times, without TLS keys`,
           ...comparedConnections(cluster, group),

@@ -17,17 +17,26 @@ export const closedUnanswered: Rule = {
     action: "Read the server's log at that time. Only the log gives the reason for certain.",
   },
   *find(cluster) {
-    yield* closedFor(cluster, 'too-large', ({ bytes }) => ({
-      occasion: message`at a request of ${say.bytes(bytes)}`,
-      cause: [message`probably the request of ${say.bytes(bytes)} is too large for the broker (socket.request.max.bytes)`],
-      showValuesOf,
-    }));
+    yield* closedFor(cluster, 'too-large', (group) => {
+      const size = say.atLeast(
+        group.map(({ bytes }) => bytes),
+        say.bytes,
+      );
+      return {
+        occasion: message`at a request of ${size}`,
+        cause: [message`probably the request of ${size} is too large for the broker (socket.request.max.bytes)`],
+        showValuesOf,
+      };
+    });
     yield* closedFor(cluster, 'not-kafka', () => ({
-      occasion: message`and never sent any data`,
+      occasion: message`without sending any data`,
       cause: [message`probably the listener uses TLS, or it belongs to another service, such as ZooKeeper`],
     }));
-    yield* closedFor(cluster, 'idle', ({ answeredAt, origin }) => {
-      const idle = say.duration(elapsed(answeredAt, origin.first));
+    yield* closedFor(cluster, 'idle', (group) => {
+      const idle = say.atLeast(
+        group.map(({ answeredAt, origin }) => elapsed(answeredAt, origin.first)),
+        say.duration,
+      );
       return {
         occasion: message`that had been idle for ${idle}`,
         cause: [message`the connection had been idle for ${idle}, which probably exceeded an idle timeout`],
@@ -37,7 +46,7 @@ export const closedUnanswered: Rule = {
       occasion: message`that began before the capture`,
       cause: [message`the server may have dropped the connections before the capture began`],
     }));
-    yield* closedFor(cluster, 'unknown', ({ bytes }) => ({
+    yield* closedFor(cluster, 'unknown', ([{ bytes }]) => ({
       occasion: message`without a response`,
       ...(bytes < NOTABLE_BYTES
         ? { cause: [] }

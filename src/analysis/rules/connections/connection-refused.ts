@@ -85,13 +85,14 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
   if (outage !== undefined) return { title, text: [refused, message`the broker was down at the time`], harm: null, explainedBy: [outage] };
   if (elapsed(last, lastAccepted(cluster).get(server) ?? null) > 0)
     return { title, text: [refused, message`it accepted later connections, so it was probably starting`], harm: null };
-  const notListening = message`probably nothing listens on that port`;
+  const hasAccepted = elapsed(first, lastAccepted(cluster).get(server) ?? null) > 0;
+  const notListening = hasAccepted ? message`it accepted other connections in that time` : message`probably nothing listens on that port`;
   if (broker.nodeId === null && group.every(({ host }) => workingHosts(cluster).has(host)))
     return { title, text: [refused, notListening, message`other brokers serve ${words.briefHosts}`], harm: null };
   const exits = isrExits(cluster, server, first, last);
   if (exits.length > 0) return { title, text: [refused, message`the broker also left the ISR, so it was down`], subjects: exits };
   const compared = comparedConnections(cluster, group);
-  if (!isAdvertised(cluster, server)) return { title, text: [refused, notListening, ...compared] };
+  if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [refused, notListening, ...compared] };
   return {
     title,
     text: [refused, message`${notListening}, although ${say.broker(broker)} advertises the address (advertised.listeners)`, ...compared],

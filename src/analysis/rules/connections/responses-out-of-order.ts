@@ -31,7 +31,7 @@ export const responsesOutOfOrder: Rule = {
           ? {
               title: message`${briefListener} skipped ${responses}`,
               text: [
-                message`${listener} never responded to ${say.counted(group.length, 'request')}, although it responded to later ones on the same connection`,
+                message`${listener} responded to later requests on a connection, but the capture has no response to ${say.counted(group.length, 'earlier request')}`,
                 affected,
               ],
             }

@@ -35,7 +35,7 @@ export const serverSilent: Rule = {
         text: [
           message`${clients} sent ${syns} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
-          broker.nodeId !== null && message`either the broker is down, or the address is unreachable from ${briefHosts}`,
+          broker.nodeId !== null && message`either the broker was down, or the address was unreachable from ${briefHosts}`,
           ...comparedConnections(cluster, group),
         ],
         showValuesOf: advertises ? ['advertised.listeners'] : [],

@@ -24,7 +24,7 @@ export const nagleDelay: Rule = {
         title: message`${sender.short} waited ${say.times(fields.count)} for a delayed ACK, ${average} on average`,
         text: [
           message`${sender.full} held small writes back ${say.times(fields.count)}, for ${average} on average`,
-          message`each write left only when a delayed ACK of ${receiver.full} arrived`,
+          message`these writes left only when a delayed ACK of ${receiver.full} arrived`,
           message`probably the sender has Nagle's algorithm on (no TCP_NODELAY)`,
         ],
       };

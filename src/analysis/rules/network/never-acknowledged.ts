@@ -97,8 +97,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
 function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault): Message | false {
   const has = (sign: SignName) => signs.includes(sign);
   const largest = (name: 'icmpMtu' | 'recoveryBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);
-  if (has('icmpTooBig'))
-    return message`a router reported a path MTU of ${largest('icmpMtu')} by ICMP, but the sender kept sending larger segments`;
+  if (has('icmpTooBig')) return message`a router reported a path MTU of ${largest('icmpMtu')} by ICMP, and the lost segments were larger`;
   if (has('repeatedSynAck')) return message`the server repeated its SYN-ACK, so it was reachable but had not completed the handshake`;
   if (causes.includes('mtu')) {
     const fallback = has('fallback') && message`until the sender fell back to segments of ${largest('recoveryBytes')} bytes`;

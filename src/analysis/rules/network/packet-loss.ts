@@ -1,4 +1,4 @@
-import { maxOf, sumOf } from '../../../base/collections.ts';
+import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -58,7 +58,8 @@ function describe(cluster: Cluster, fault: PathFault, { names }: Parties, loss: 
   const { lost, sent, longestMillis } = loss;
   const percent = Math.floor((1000 * lost) / sent) / 10;
   const produce = slowestProduce(cluster, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
-  const withoutLoss = servedMeanwhile(cluster, fault, fault.millis).filter((path) => bothWays(path, 'lost') === 0);
+  const others = indexed(servedMeanwhile(cluster, fault, fault.millis), ({ host }) => host);
+  const withoutLoss = [...others.values()].filter((ofHost) => ofHost.every((path) => bothWays(path, 'lost') === 0)).flat();
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
     text: [

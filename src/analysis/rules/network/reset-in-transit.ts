@@ -9,7 +9,7 @@ export const resetInTransit: Rule = {
   code: 'reset-in-transit',
   docs: {
     title: 'Reset by a firewall or NAT',
-    what: 'Something between client and broker reset connections. The resets have another TTL than the packets of their alleged sender.',
+    what: 'A firewall or proxy between client and broker reset connections. The resets have another TTL than the packets of their alleged sender.',
     routineWhen: 'A load balancer resets idle connections on which no request is under way.',
     action:
       'If the connections were idle, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
@@ -31,12 +31,12 @@ export const resetInTransit: Rule = {
       );
       yield {
         ...faultFields(cluster, fault, parties),
-        title: message`something between ${client.short} and ${server.short} reset ${connections}`,
+        title: message`a firewall or proxy reset ${connections} of ${client.short} to ${server.short}`,
         text: [
-          message`something in between reset ${connections} of ${client.full} to ${server.full}`,
+          message`a device on the path reset ${connections} of ${client.full} to ${server.full}`,
           message`the reset has TTL ${ttl}, while the ${allegedSender}'s packets have TTL ${usualTtl}`,
           circumstances.length > 0 && circumstances,
-          message`probably the sender of the reset is a firewall, NAT or load balancer`,
+          message`probably that device is a firewall, NAT, proxy or load balancer`,
         ],
         harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: parties.clientCount, millis: 0 } : null,
       };

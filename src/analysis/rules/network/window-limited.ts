@@ -52,7 +52,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
   const produce = sender === 'client' && slowestProduce(cluster, fault, 2 * rttMillis);
   const isScaleKnown = total(fault, 'confirmed') + total(fault, 'contradicted') > 0;
   return {
-    title: message`throughput from ${from.short} to ${to.short} stayed at ${rate} per connection`,
+    title: message`throughput from ${from.short} to ${to.short} was limited to ${rate} per connection`,
     text: [
       message`only ${flight} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
       say.joined(', and ', message`while so limited, each connection reached ${rate}`, produce),

@@ -112,7 +112,7 @@ interface Explanation extends Pick<Finding, 'showValuesOf'> {
 }
 
 /** One finding for each server that closed connections for this reason. */
-export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first: Closing) => Explanation): Finding[] {
+export function closedFor(cluster: Cluster, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
   const chosen = closings(cluster).filter((closing) => closing.why === why);
   return Array.from(
     indexed(chosen, ({ origin }) => origin.server),
@@ -124,7 +124,7 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first
       const mayBeNetwork =
         NOT_CAUSED_BY_REQUEST.includes(why) && connections.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server);
       return {
-        ...describe(cluster, group, connections.length, mayBeNetwork ? null : explain(group[0])),
+        ...describe(cluster, group, connections.length, mayBeNetwork ? null : explain(group)),
         about: { brokers: [brokerAt(cluster, server)], servers: [server], clients },
         count: connections.length,
         ...spanOf(origins),
