@@ -1,7 +1,9 @@
+import { indexed, sumOf } from '../../base/collections.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
+import type { FetchPosition } from './positions.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
 
 /** A transactional producer in one partition. */
@@ -14,6 +16,23 @@ export const writersOf = derived((cluster): Writer[] =>
 /** The topics to which a transaction wrote. */
 export function topicsWrittenBy(cluster: Cluster, { writes }: Transaction): Topic[] {
   return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(cluster, nameOrId, server));
+}
+
+const abortedWritesIn = derived((cluster) =>
+  indexed(cluster.transactions.abortedWrites(), ({ log }) => topicAt(cluster, log.nameOrId, log.server).partition(log.index)),
+);
+
+/**
+ * How many records of aborted transactions a connection fetched, at least. Brokers list aborted transactions only for read_committed
+ * (`LocalLog.read`), so this uses the aborts that the capture shows at the producers.
+ */
+export function abortedRecordsRead(cluster: Cluster, { origin, partition, since, firstOffset, furthest }: FetchPosition): number {
+  // The offsets that a consumer has skipped are not known.
+  if (firstOffset < 0 || since !== origin.first) return 0;
+  return sumOf(abortedWritesIn(cluster).get(partition) ?? [], (write) => {
+    const unread = Math.max(0, firstOffset - write.firstOffset) + Math.max(0, write.nextOffset - furthest);
+    return Math.max(0, write.records - unread);
+  });
 }
 
 /** The records whose timestamps are far from the capture's clock, by client and topic. */

@@ -56,8 +56,10 @@ export class Transaction {
    * known.
    */
   endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
-  /** An EndTxn may be among the bytes that the capture lacks, so in transactions v1 this object may cover several transactions. */
+  /** The capture may lack an EndTxn, so in transactions v1 this object may cover several transactions. */
   hasGap = false;
+  /** The capture would have shown the end of an earlier transaction when this one began. */
+  isWatched = false;
   refusals: Refusals | null = null;
   /** The flows whose transaction counts already include this transaction. */
   readonly #flows = new Set<Flow>();
@@ -74,8 +76,13 @@ export class Transaction {
     return this.endedBy === 'coordinator' && this.isOverdueAt(this.ended);
   }
 
+  /** The writes that are known to be aborted. */
+  get abortedWrites(): Write[] {
+    return this.outcome === 'aborted' ? [...this.writes.values()].flatMap(([write]) => (write?.isSettled ? write : [])) : [];
+  }
+
   get abortedRecords(): number {
-    return this.outcome === 'aborted' ? sumOf([...this.writes.values()], ([write]) => (write?.isSettled ? write.records : 0)) : 0;
+    return sumOf(this.abortedWrites, ({ records }) => records);
   }
 
   /** The timeout runs from the first partition or group that is added (`TransactionMetadata.txnStartTimestamp`). */
@@ -86,6 +93,11 @@ export class Transaction {
   /** Whether a request may have ended this transaction. The marker that a request causes may be seen before its response. */
   mayBeEndedBy({ first }: Origin): boolean {
     return this.ended === null || !isAfter(first, this.ended);
+  }
+
+  /** Whether a batch certainly belongs to this transaction: a marker takes an offset, so none can lie between adjacent batches. */
+  isContinuedBy(partition: PartitionLog, { origin, baseOffset }: Produced): boolean {
+    return origin === this.origin || baseOffset <= (this.writes.get(partition)?.[0]?.nextOffset ?? -1);
   }
 
   /** `partition` is the entry in the full model. `log` is the same entry, or its counterpart in a filtered count. */

@@ -9,7 +9,7 @@ import type { Client, Origin } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Flow, Traffic } from './traffic.ts';
 import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
-import { type Outcome, type ProducerOfId, Transaction } from './transaction.ts';
+import { type Outcome, type ProducerOfId, Transaction, type Write } from './transaction.ts';
 
 /** How many transactions are kept for each transactional id. A marker may appear in a Fetch a few transactions later. */
 const KEPT_TRANSACTIONS = 4;
@@ -51,6 +51,8 @@ interface IdState {
   init: { readonly client: Client; readonly timeoutMillis: number } | null;
   /** The capture has its coordinator, and so its EndTxn and InitProducerId requests. */
   hasCoordinator: boolean;
+  /** The capture has had a WriteTxnMarkers request for it. */
+  hasMarkers: boolean;
   /** The latest transactions, oldest first. */
   readonly transactions: Transaction[];
 }
@@ -69,6 +71,7 @@ export class Transactions extends PerClusterStore {
   readonly #byStream = this.map<number, IdState>('connections of transactional producers', MAX_PRODUCERS);
   readonly #clients = this.map<Client, ClientState>('clients with transactions', MAX_PRODUCERS);
   readonly #earlierTimeouts: Transaction[] = [];
+  readonly #earlierAborts = this.list<Write>('writes of aborted transactions', MAX_PRODUCERS);
   /** Counts one for each transaction that is kept, and one for each partition that it wrote to. */
   readonly #budget = this.budget('transactions and their partitions', MAX_TRANSACTION_WRITES);
   /** The latest request that ended a transaction, or was the first to be rejected because that transaction had ended. */
@@ -94,8 +97,11 @@ export class Transactions extends PerClusterStore {
   }
 
   timedOut(): Transaction[] {
-    const kept = [...this.#ids.values()].flatMap(({ transactions }) => transactions);
-    return [...this.#earlierTimeouts, ...kept.filter(({ isTimedOut }) => isTimedOut)];
+    return [...this.#earlierTimeouts, ...this.#kept().filter(({ isTimedOut }) => isTimedOut)];
+  }
+
+  abortedWrites(): Write[] {
+    return [...this.#earlierAborts.values(), ...this.#kept().flatMap(({ abortedWrites }) => abortedWrites)];
   }
 
   /** Whether a request was refused because its transaction had timed out. */
@@ -121,7 +127,9 @@ export class Transactions extends PerClusterStore {
    */
   coordinated(origin: Origin, transactionalId: string, stream: number, isCoordinator: boolean): void {
     const state = this.#stateOf(origin, transactionalId);
+    const latest = state.transactions.at(-1);
     state.hasCoordinator = isCoordinator;
+    if (!isCoordinator && latest?.outcome === null) latest.isWatched = state.hasMarkers;
     this.#byStream.set(stream, state);
   }
 
@@ -142,7 +150,8 @@ export class Transactions extends PerClusterStore {
     if (timeoutMillis !== null) state.init = { client: origin.client, timeoutMillis };
     if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(origin)) return;
     latest.ended ??= origin.first;
-    if (latest.hasGap) return;
+    // Without CONCURRENT_TRANSACTIONS, the transaction may have committed at a coordinator outside the capture.
+    if (latest.hasGap || (timeoutMillis !== null && !latest.isWatched)) return;
     latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(origin.first) ? 'coordinator' : 'new-instance';
     latest.settle('aborted');
     this.#lastEnd = { origin, transaction: latest };
@@ -162,8 +171,9 @@ export class Transactions extends PerClusterStore {
 
   /**
    * `traffic` is the store that holds `flow`: the model's own, or that of a filter's counts, which gets the same event afterwards.
+   * `hasOwnEpoch`: the producer uses transactions v2.
    */
-  produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string): void {
+  produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string, hasOwnEpoch: boolean): void {
     const { origin, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
     this.#lastProduce = origin;
@@ -173,7 +183,9 @@ export class Transactions extends PerClusterStore {
     const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
     const whole = this.#traffic.logOf(event);
     const log = traffic.logOf(event);
-    if (transaction && whole && log && (transaction.writes.has(whole) || this.#budget.take())) transaction.wrote(whole, flow, log, event);
+    if (!transaction || !whole || !log) return;
+    if (!transaction.isWatched && !hasOwnEpoch && !transaction.isContinuedBy(whole, event)) transaction.hasGap = true;
+    if (transaction.writes.has(whole) || this.#budget.take()) transaction.wrote(whole, flow, log, event);
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
@@ -212,6 +224,7 @@ export class Transactions extends PerClusterStore {
     );
     const laterBy = producerEpoch - (transaction?.producer.producerEpoch ?? Number.NaN);
     if (!state || !transaction || (laterBy !== 0 && laterBy !== 1)) return;
+    state.hasMarkers = true;
     markEnd(transaction, origin.first);
     if (outcome === 'aborted' && laterBy === 1 && state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
     else transaction.settle(outcome);
@@ -239,6 +252,10 @@ export class Transactions extends PerClusterStore {
     }
   }
 
+  #kept(): Transaction[] {
+    return [...this.#ids.values()].flatMap(({ transactions }) => transactions);
+  }
+
   #begin(state: IdState, origin: Origin, { producerId, producerEpoch }: ProducerOfId, client: Client) {
     const { transactionalId, init, transactions } = state;
     const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
@@ -247,6 +264,7 @@ export class Transactions extends PerClusterStore {
     if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#budget.isUsedUp)) this.#retire(transactions);
     if (!this.#budget.take()) return undefined;
     const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, origin, timeoutMillis);
+    transaction.isWatched = state.hasCoordinator || state.hasMarkers;
     transactions.push(transaction);
     const create = () => ({ earlier: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
     this.#clients.ensure(client, create).kept.set(transaction, state);
@@ -259,6 +277,7 @@ export class Transactions extends PerClusterStore {
     const transaction = transactions.shift() as Transaction;
     const known = this.#clients.get(transaction.client);
     if (known?.kept.delete(transaction)) count(transaction, known.earlier);
+    for (const write of transaction.abortedWrites) this.#earlierAborts.push(write);
     if (transaction.isTimedOut) this.#earlierTimeouts.push(transaction);
     else this.#budget.release(1 + transaction.writes.size);
   }
@@ -276,6 +295,7 @@ export class Transactions extends PerClusterStore {
       transactionalId,
       init: null,
       hasCoordinator: false,
+      hasMarkers: false,
       transactions: [],
     }));
   }

@@ -7,6 +7,8 @@ import type { ReadExchange, Reader } from './reader.ts';
 
 /** Up to this many partitions, a linear search is faster than building an index. */
 const MAX_LINEAR_SEARCH = 16;
+/** Only producers with transactions v2 send this version of Produce in a transaction (KIP-890). */
+const TRANSACTIONS_V2 = 12;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
 export const produces: Reader = { Produce: (exchange, cluster, counts) => readProduce(exchange, cluster, true, counts) };
@@ -45,13 +47,13 @@ export function readProduce(
           topics.batchNames.seen(event, sent.isId, baseOffset, batches.checksum);
         producers.sent(session.connection.stream, event, response?.throttleTimeMs);
       }
-      if (transactionalId) transactions.produced(traffic, flow, event, transactionalId);
+      if (transactionalId) transactions.produced(traffic, flow, event, transactionalId, decoded.exchange.apiVersion >= TRANSACTIONS_V2);
     }
   }
 }
 
 /** Returns a lookup of a response's partitions, which may be listed in any order. */
-function resultsOf({ topics }: Outline): (topic: string, partition: number) => PartitionOutline | undefined {
+export function resultsOf({ topics }: Outline): (topic: string, partition: number) => PartitionOutline | undefined {
   const only = topics.length === 1 ? topics[0] : undefined;
   if (only !== undefined && only.partitions.length <= MAX_LINEAR_SEARCH)
     return (topic, partition) => (topic === only.topic ? only.partitions.find((each) => each.partition === partition) : undefined);

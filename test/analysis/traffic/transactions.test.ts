@@ -1,17 +1,24 @@
 import test from 'ava';
+import { positionsOf } from '../../../src/analysis/entities/positions.ts';
+import { abortedRecordsRead } from '../../../src/analysis/entities/producers.ts';
 import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import { type FilterOptions, trace, traffic } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
+import { reads } from '../consumer-lab.ts';
 import { connectionOnPort, range } from '../group-lab.ts';
 import { captureOf, type ScriptedConnection } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { abort, add, CONCURRENT, commit, FENCED, INVALID_STATE, init, job, markers, OLD_EPOCH, read, write } from '../transaction-lab.ts';
 
-async function countsOf(connections: readonly ScriptedConnection[]) {
+async function clusterOf(connections: readonly ScriptedConnection[]) {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs([captureOf(...connections)]), {}, answer);
-  const { transactions, clients } = answer.scope.cluster;
+  return answer.scope.cluster;
+}
+
+async function countsOf(connections: readonly ScriptedConnection[]) {
+  const { transactions, clients } = await clusterOf(connections);
   return Object.values(transactions.countsOf(clients.of('job', '10.0.0.9')) ?? {});
 }
 
@@ -21,6 +28,8 @@ async function abortedIn(connections: readonly ScriptedConnection[], filter: Fil
     rows.flatMap((row) => ('recordsAborted' in row ? [['role' in row ? row.role : row.type, row.recordsAborted]] : [])),
   );
 }
+
+const NOT_COORDINATOR = 16;
 
 const reader = (...script: ReturnType<typeof read>[]) => connectionOnPort('reader', 1, ...script);
 const broker = (...script: ReturnType<typeof markers>[]) => connectionOnPort('broker', 2, ...script);
@@ -40,6 +49,28 @@ const cases: Record<string, [connections: ScriptedConnection[], counts: Counts, 
   'a capture that begins with an EndTxn': [[job(commit(0), write(1, 4), commit(2))], [2, 0, 0, 0], 0],
   'a batch and an EndTxn that are sent again': [[job(write(1, 0), write(2, 0), abort(3), abort(4))], [0, 1, 0, 0], 3],
   'a coordinator outside the capture': [[job(write(1, 0), write(2, 4, 1))], [0, 0, 0, 0], null],
+  'v1, where the coordinator moves into the capture': [[job(write(1, 0), write(2, 4), abort(3))], [0, 1, 0, 0], null],
+  'v1, where the coordinator moves into the capture between two transactions': [
+    [job(write(1, 0), add(2), write(3, 4), abort(4), add(5), write(6, 8), write(7, 20), abort(8))],
+    [0, 2, 0, 0],
+    6,
+  ],
+  'v1, where the coordinator moves away and back': [
+    [job(add(0), write(1, 0), commit(2, 0, NOT_COORDINATOR), write(3, 4), abort(4))],
+    [0, 1, 0, 0],
+    null,
+  ],
+  'v2, where the capture begins in a transaction that shares its partition': [
+    [
+      job(
+        [write(1, 0), write(2, 20)].map((scripted) => ({ ...scripted, version: 12 })),
+        abort(3),
+      ),
+    ],
+    [0, 1, 0, 0],
+    6,
+  ],
+  'a new instance after a transaction whose coordinator is outside the capture': [[job(write(1, 0), init(2))], [0, 0, 0, 0], null],
   'WriteTxnMarkers in place of EndTxn': [
     [job(write(1, 0), write(3, 4)), broker(markers(2, 0, true), markers(4, 0, false))],
     [1, 1, 0, 0],
@@ -94,6 +125,26 @@ test('only a consumer with read_committed is told which records are aborted', as
   t.like(await abortedIn([reader(read(1, 0, { isAborted: false }))]), { consumer: 0 });
   t.like(await abortedIn([reader(read(1, 0, { isolationLevel: 0 }))]), { consumer: null });
 });
+
+/** Ten transactions of three records and a marker. Those at offsets 0 and 20 are aborted. */
+const tenTransactions = job(range(10).flatMap((n) => [write(2 * n, 4 * n, n), (n % 5 === 0 ? abort : commit)(2 * n + 1, n)]));
+const uncommittedReads: Record<string, [script: ReturnType<typeof reads>[], aborted: number]> = {
+  'the whole log, long after the aborts': [[reads(30, 0, 40, 40)], 6],
+  'records whose abort comes later': [[reads(0.5, 0, 3, 3)], 3],
+  'a part of two transactions': [[reads(30, 2, 20, 40)], 3],
+  'only committed records': [[reads(30, 4, 16, 40)], 0],
+  'records on both sides of an aborted transaction': [[reads(30, 4, 3, 40), reads(31, 24, 3, 40)], 0],
+};
+
+for (const [name, [script, aborted]] of Object.entries(uncommittedReads)) {
+  test(`the producer's aborts show what read_uncommitted got: ${name}`, async (t) => {
+    const cluster = await clusterOf([tenTransactions, reader(...script)]);
+    t.deepEqual(
+      positionsOf(cluster).map((position) => abortedRecordsRead(cluster, position)),
+      [aborted],
+    );
+  });
+}
 
 test('a filter chooses the aborted records that are counted, but does not hide the abort', async (t) => {
   const connections = [job(write(0, 0), write(5, 3), abort(9))];
