@@ -98,15 +98,15 @@ export class FetchPosition {
     if (this.reset?.isOpen && offset !== this.reset.from) this.reset.to = offset;
   }
 
-  /** Called when the partition leaves the fetch session. */
-  forgotten(): void {
-    if (this.wait !== null) this.wait.until = { last: this.wait.until.last };
+  /** Called when the latest response of `run` says nothing about the partition, because it failed or has left the fetch session. */
+  forgotten(run: SessionRun): void {
+    if (this.wait?.until === run) this.wait.until = { last: run.previous };
   }
 
   fetched(event: Fetched, isReadCommitted: boolean, run: SessionRun): void {
     this.errorCode = event.errorCode;
     if (event.errorCode !== 0) {
-      this.forgotten();
+      this.forgotten(run);
       if (event.errorCode === OFFSET_OUT_OF_RANGE) this.#outOfRange(event.origin);
       return;
     }
@@ -154,7 +154,7 @@ export class FetchPosition {
   #stableAt({ origin, batches, highWatermark, lastStableOffset: offset }: Fetched, run: SessionRun): void {
     if (this.wait !== null && this.wait.offset !== offset) {
       // A consumer that paused between two fetches didn't wait for the transaction.
-      if (this.wait.until === run) this.wait.until = { last: run.previous };
+      this.forgotten(run);
       this.wait.isOver = true;
       const { longestWait: longest } = this;
       if (longest === null || waitMillis(this.wait) > waitMillis(longest)) this.longestWait = this.wait;

@@ -34,6 +34,6 @@ export function readFetcher(
   for (const { topic, partitions } of request.topics)
     for (const { partition, offset } of partitions) fetchers.position(fetcher, topic, partition)?.requested(offset);
   for (const { topic, partitions } of request.forgotten)
-    for (const { partition } of partitions) fetcher.position(topic, partition)?.forgotten();
+    for (const { partition } of partitions) fetcher.position(topic, partition)?.forgotten(fetcher.run);
   return fetcher;
 }
