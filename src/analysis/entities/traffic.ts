@@ -57,6 +57,7 @@ export function joinFlows<Item extends Counts<Flow>>(one: Item, other: Item): It
     bytes: one.bytes + other.bytes,
     batches: one.batches + other.batches,
     recordsRefused: one.recordsRefused + other.recordsRefused,
+    recordsDeduplicated: one.recordsDeduplicated + other.recordsDeduplicated,
     recordsAborted: plus(one.recordsAborted, other.recordsAborted),
     transactionsCommitted: one.transactionsCommitted + other.transactionsCommitted,
     transactionsAborted: one.transactionsAborted + other.transactionsAborted,

@@ -42,6 +42,8 @@ export interface Flow {
   bytes: number;
   batches: number;
   recordsRefused: number;
+  /** For a producer, the records that the broker acknowledged without writing them, because their sequence number was a duplicate. */
+  recordsDeduplicated: number;
   /** How many of `records` belong to aborted transactions; null if the capture doesn't show that. */
   recordsAborted: number | null;
   /** For a producer, the transactions that wrote to this topic. */
@@ -178,7 +180,10 @@ export class Traffic extends Store {
     if (log === null || batches.count === 0) return false;
     const serial = this.#states.serialOf(flow.nameOrId, origin.server);
     const outcome = outcomeOf(errorCode);
-    if (outcome !== 'refused' && this.#retries.isDuplicate(serial, event, outcome === 'accepted')) return false;
+    if (outcome !== 'refused' && this.#retries.isDuplicate(serial, event, outcome === 'accepted')) {
+      if (outcome === 'accepted') flow.recordsDeduplicated += batches.records;
+      return false;
+    }
     const earlier = this.#retries.replaced(serial, event);
     // A rejected retry doesn't show whether an earlier attempt without a response was written.
     const isStillOpen = earlier?.outcome === 'unconfirmed' && outcome === 'refused';
@@ -346,6 +351,7 @@ function newFlow(origin: Origin, role: Role, nameOrId: string, resolution: Resol
     bytes: 0,
     batches: 0,
     recordsRefused: 0,
+    recordsDeduplicated: 0,
     recordsAborted: null,
     transactionsCommitted: 0,
     transactionsAborted: 0,
