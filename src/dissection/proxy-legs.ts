@@ -9,79 +9,81 @@ const REMEMBERED = 2 * COMPARED;
 /** The most requests in flight that are remembered. Few are enough, since a proxy forwards a request within milliseconds. */
 const MAX_IN_FLIGHT = 256;
 
-interface InFlight extends RequestHead {
+interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes' | 'clientId'> {
   readonly connection: KafkaConnection;
-}
-
-interface Leg {
-  /** Counted up to {@link REMEMBERED}. */
-  requests: number;
-  /** Whether it is a proxy's leg to the broker, as far as its requests have shown. */
-  isForwarded: boolean;
-  /** How many of its remembered requests still await a response. */
-  awaited: number;
+  /** It seems to repeat another request under a new correlation id. Its response must confirm that. */
+  readonly isRenumbered: boolean;
 }
 
 /**
- * A TCP proxy has two connections, or legs, for each client: one from the client, and one to the broker. This finds the legs to a broker
- * whose client's leg is in the capture too. Such a leg repeats requests that are still pending on the client's leg.
+ * A proxy has two connections, or legs, for each client: one from the client, and one to the broker. This finds the legs to a broker whose
+ * client's leg is in the capture too. Such a leg repeats requests that are still pending on the client's leg.
+ *
+ * A TCP proxy keeps the correlation ids. A Kafka proxy such as Kroxylicious assigns its own, so that its requests look like those of a
+ * second process with the same client id. They count as copies only if they go to another server, each repeats a request of its own, and
+ * each is answered before that request is.
  */
 export class ProxyLegs {
-  readonly #legs = new WeakMap<KafkaConnection, Leg>();
+  /** For each leg to a broker, the request that its latest compared request repeats. */
+  readonly #originals = new WeakMap<KafkaConnection, InFlight>();
   /** The requests of all connections, oldest first. */
   readonly #inFlight: InFlight[] = [];
 
   isForwarded(connection: KafkaConnection): boolean {
-    return this.#legs.get(connection)?.isForwarded ?? false;
+    return this.#originals.has(connection);
   }
 
   /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
-    const leg = this.#legs.get(connection) ?? this.#add(connection);
-    if (leg.requests < REMEMBERED && (connection.duplicateOf === undefined || leg.isForwarded)) this.#track(connection, leg, head);
+    if ((head.ordinal ?? 0) < REMEMBERED) this.#track(connection, head);
   }
 
-  #track(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
-    const earlier = leg.requests++;
-    // If the capture missed the connection's start, try the second request too: the first one's original may be older than the capture.
-    const isUndecided = leg.isForwarded ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
-    if (isUndecided) this.#compare(connection, leg, head);
-    if (leg.isForwarded) return;
-    const { apiKey, correlationId, bytes, clientId } = head;
-    leg.awaited++;
-    if (this.#inFlight.push({ connection, apiKey, correlationId, bytes, clientId }) > MAX_IN_FLIGHT) this.#inFlight.shift();
-  }
-
+  /** Clears `duplicateOf` if the response to a renumbered request comes too late to be passed on. */
   ended(call: Call): void {
     // Keep requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
-    const leg = call.response === null ? undefined : this.#legs.get(call.connection);
-    if (leg !== undefined && leg.awaited > 0) this.#forget(leg, call);
+    if ((call.ordinal ?? 0) < REMEMBERED && call.response !== null) this.#answered(call);
   }
 
-  #forget(leg: Leg, { connection, correlationId }: Call): void {
-    leg.awaited--;
+  #track(connection: KafkaConnection, head: RequestHead): void {
+    const { ordinal = 0, apiKey, correlationId, bytes, clientId } = head;
+    const wasForwarded = this.isForwarded(connection);
+    if (connection.duplicateOf !== undefined && !wasForwarded) return;
+    // If the capture missed the connection's start, try the second request too: the first one's original may be older than the capture.
+    const isUndecided = ordinal < (wasForwarded ? COMPARED : connection.fromStart ? 1 : 2);
+    const original = isUndecided ? this.#originalOf(connection, head) : undefined;
+    if (isUndecided) this.#setOriginal(connection, original);
+    const isRenumbered = original !== undefined && original.correlationId !== correlationId;
+    if (this.isForwarded(connection) && !isRenumbered) return;
+    if (this.#inFlight.push({ connection, apiKey, correlationId, bytes, clientId, isRenumbered }) > MAX_IN_FLIGHT) this.#inFlight.shift();
+  }
+
+  #originalOf(connection: KafkaConnection, head: RequestHead): InFlight | undefined {
+    const previous = this.#originals.get(connection);
+    const alike = this.#inFlight.filter((other) => mayRepeat(connection, head, other));
+    const exact = alike.find(({ correlationId }) => correlationId === head.correlationId);
+    return exact ?? alike.find((other) => other !== previous && other.connection.server !== connection.server);
+  }
+
+  #answered({ connection, correlationId }: Call): void {
     const index = this.#inFlight.findLastIndex((each) => each.connection === connection && each.correlationId === correlationId);
-    if (index >= 0) this.#inFlight.splice(index, 1);
+    const request = index < 0 ? undefined : this.#inFlight.splice(index, 1)[0];
+    if (!request?.isRenumbered) return;
+    if (!this.#inFlight.slice(0, index).some((other) => mayRepeat(connection, request, other))) this.#setOriginal(connection, undefined);
   }
 
-  #add(connection: KafkaConnection): Leg {
-    const leg = { requests: 0, isForwarded: false, awaited: 0 };
-    this.#legs.set(connection, leg);
-    return leg;
-  }
-
-  #compare(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
-    const original = this.#inFlight.find((other) => isSameRequest(other, head) && forwards(connection, other.connection));
+  #setOriginal(connection: KafkaConnection, original: InFlight | undefined): void {
     if (original !== undefined) {
       const { stream, client, server } = original.connection;
       connection.duplicateOf = { stream, client, server };
-    } else if (leg.isForwarded) delete connection.duplicateOf;
-    leg.isForwarded = original !== undefined;
+      this.#originals.set(connection, original);
+    } else if (this.#originals.delete(connection)) delete connection.duplicateOf;
   }
 }
 
-function isSameRequest(one: RequestHead, other: RequestHead): boolean {
-  if (one.correlationId !== other.correlationId || one.apiKey !== other.apiKey || one.bytes !== other.bytes) return false;
+/** Whether a request on a connection can be a proxy's copy of `other`, whatever their correlation ids. */
+function mayRepeat(connection: KafkaConnection, one: Pick<RequestHead, 'apiKey' | 'bytes' | 'clientId'>, other: InFlight): boolean {
+  if (other.isRenumbered || one.apiKey !== other.apiKey || one.bytes !== other.bytes || !forwards(connection, other.connection))
+    return false;
   return one.clientId === null || other.clientId === null
     ? one.clientId === other.clientId
     : utf8Text(one.clientId) === utf8Text(other.clientId);

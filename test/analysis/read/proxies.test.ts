@@ -1,4 +1,6 @@
 import test from 'ava';
+import { indexed, sumOf } from '../../../src/base/collections.ts';
+import { hostOf } from '../../../src/contract/address.ts';
 import { summary, trace, traffic } from '../../../src/index.ts';
 import { alter, captureOf, type Raw, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
@@ -21,6 +23,16 @@ function produces(delay: number, change: (index: number) => Partial<ScriptedExch
 
 const clientLeg: ScriptedConnection = { client: `${CLIENT}:40000`, server: `${PROXY}:9092`, script: produces(0) };
 const brokerLeg: ScriptedConnection = { client: `${PROXY}:50000`, server: BROKER, script: produces(0.001) };
+const renumbered = (index: number) => ({ correlationId: 100 + index });
+const renumberedLeg: ScriptedConnection = { ...brokerLeg, script: produces(0.001, renumbered) };
+/** Ten requests of one size, `every` seconds apart. */
+const alike = (from: number, every: number, takes: number, firstId: number) =>
+  Array.from({ length: 10 }, (_, index) => ({
+    ...produce(from + index * every, { 'orders-0': { records: [batch(5)] } }),
+    clientId: 'shop',
+    correlationId: firstId + index,
+    takes,
+  }));
 const withHeader: ScriptedConnection = { client: '10.1.0.5:50000', server: BROKER, script: [header(0.001), ...brokerLeg.script] };
 
 const cases: readonly (readonly [title: string, connections: readonly ScriptedConnection[], requests: Readonly<Record<string, number>>])[] =
@@ -45,15 +57,38 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
     ],
     [
       "a client on the server's host counts from the first request that differs",
-      [clientLeg, { ...brokerLeg, script: produces(0.001, (index) => ({ correlationId: 100 * index })) }],
+      [clientLeg, { ...brokerLeg, script: produces(0.001, (index) => (index === 1 ? { clientId: 'shop-2' } : {})) }],
       { [CLIENT]: REQUESTS, [PROXY]: REQUESTS - 1 },
+    ],
+    ['both legs count once if the proxy renumbers the requests', [clientLeg, renumberedLeg], { [CLIENT]: REQUESTS }],
+    [
+      'requests with other correlation ids are no copies if they go to the same server',
+      [clientLeg, { ...renumberedLeg, server: `${PROXY}:9092` }],
+      { [CLIENT]: REQUESTS, [PROXY]: REQUESTS },
+    ],
+    [
+      'requests with other correlation ids are no copies if the original is answered first',
+      [
+        { ...clientLeg, script: alike(0, 1, 0.9, 0) },
+        { ...brokerLeg, script: alike(0.5, 1, 0.9, 100) },
+      ],
+      { [CLIENT]: 10, [PROXY]: 10 },
+    ],
+    [
+      'requests with other correlation ids are not all copies of one slow request',
+      [
+        { ...clientLeg, script: alike(0, 1, 0.9, 0) },
+        { ...brokerLeg, script: alike(0.1, 0.05, 0.01, 100) },
+      ],
+      { [CLIENT]: 10, [PROXY]: 9 },
     ],
   ];
 
 for (const [title, connections, requests] of cases) {
   test(title, async (t) => {
     const flows = (await traffic(captureOf(...connections))).filter((row) => row.type === 'flow');
-    t.deepEqual(Object.fromEntries(flows.map((flow) => [flow.client.split(':')[0], flow.requests])), requests);
+    const byHost = indexed(flows, (flow) => hostOf(flow.client));
+    t.deepEqual(Object.fromEntries([...byHost].map(([host, own]) => [host, sumOf(own, (flow) => flow.requests)])), requests);
   });
 }
 
