@@ -1,7 +1,7 @@
 import { indexed, maxOf } from '../../../base/collections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { interned } from '../../entities/interned.ts';
-import { memberships } from '../../entities/memberships.ts';
+import { isMemberOf, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
@@ -43,8 +43,8 @@ export function lagsOfReader(cluster: Cluster, { origin: { client }, partition }
   return candidates.filter((lag) => mayFetchFor(cluster, client, lag));
 }
 
-function mayFetchFor({ groups }: Cluster, client: Client, { group, committer }: CommittedOffset): boolean {
-  return committer?.client === client || groups.isMember(client, group.id);
+function mayFetchFor(cluster: Cluster, client: Client, { group, committer }: CommittedOffset): boolean {
+  return committer?.client === client || isMemberOf(cluster, client, group);
 }
 
 /** Each pair of a group and a client that is its member or commits for it. */
