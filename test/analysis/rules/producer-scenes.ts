@@ -110,6 +110,18 @@ export const producerScenes: readonly Scene[] = [
   },
   {
     code: 'records-duplicated',
+    about: 'the wait is that of the first of several batches',
+    trigger: [
+      ...retried({ takes: 3.5 }),
+      on(3, write(10, 3, {}, { baseOffset: 9 }, { takes: 9 })),
+      on(4, write(18, 3, {}, { baseOffset: 12 })),
+    ],
+    script: /sent 2 batches again, the first after 3 s\./,
+    also: ['answers-slow'],
+    nearMiss: accepted,
+  },
+  {
+    code: 'records-duplicated',
     about: 'a late response; not the replay of a batch that was acknowledged in time',
     trigger: retried({ takes: 0.51 }),
     script: /^problem/,

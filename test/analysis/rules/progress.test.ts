@@ -58,6 +58,19 @@ const numbered = (scriptedConnection: ScriptedConnection): ScriptedConnection =>
   script: scriptedConnection.script.map((scripted, correlationId) => ({ ...scripted, correlationId })),
 });
 
+/** A Fetch that lets the broker wait for a minute, and whose connection the client closes at `closedAt`. */
+const givesUp = (at: number, closedAt: number): ScriptedConnection => ({
+  ...connectionOnPort('reader', 1, { ...changed(keepsUp(at), { maxWaitMs: 60_000 }), response: null }),
+  closedBy: 'client',
+  closedAt,
+});
+/** Commits the records of the first `seconds` seconds, each `delay(second)` after it was written. */
+const commitsLate = (seconds: number, delay: (second: number) => number) => [
+  commits(0.5, endAt(0)),
+  ...everySecond(seconds, (n) => commits(n + 1 + delay(n), endAt(n + 1))),
+];
+const UNKNOWN_MEMBER_ID = 25;
+
 const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   'a hang of 14 seconds': [[writer(24), consumerConnection(works(10), beats(24))], null],
   'a hang of 15 seconds': [
@@ -74,6 +87,65 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   'a hang that ends after a minute': [
     [writer(70), consumerConnection(works(10), beats(70), commitsAll(70))],
     /^problem: .* Then the group resumed\.$/,
+  ],
+  'a consumer that commits each record 70 seconds after it was written': [
+    [
+      writer(80),
+      consumerConnection(
+        commitsLate(9, () => 70),
+        beats(80),
+      ),
+    ],
+    /^notice: .* It commits records about 70 s after they were written\..* as it is in a retry topic\.$/,
+  ],
+  'a consumer that works off the records of a hang': [
+    [
+      writer(80),
+      consumerConnection(
+        commitsLate(40, (n) => 70 - 0.8 * n),
+        beats(80),
+      ),
+    ],
+    /^problem: .* usually advances within 1 s.* Then the group resumed\.$/,
+  ],
+  'a consumer that gives up its Fetch before the wait is over': [
+    [writer(100), consumerConnection(works(2), beats(100)), givesUp(2, 32.2)],
+    /^problem: .* hold a Fetch for up to 1 min, but closed the connection after 30 s without a response\. .* fetch wait\.$/,
+  ],
+  'a consumer that closes its connection during a short Fetch': [
+    [writer(100), consumerConnection(works(2), beats(100)), givesUp(2, 6)],
+    /^notice: .* stayed in the group\. The capture is too short/,
+  ],
+  'a hang of a member that is then removed': [
+    [writer(70), consumerConnection(works(10), beats(69), heartbeat(70, 'member-1', UNKNOWN_MEMBER_ID))],
+    /^problem: .* The coordinator removed client "reader" from the group\.$/m,
+  ],
+  'a hang that goes on after the member has joined again': [
+    [
+      writer(100),
+      consumerConnection(
+        works(10),
+        heartbeat(20, 'member-1', UNKNOWN_MEMBER_ID),
+        join(21, 2, 'member-2'),
+        changed(sync(22, 'member-2', [0]), { generationId: 2 }),
+        offsetFetch(23, endAt(9)),
+        changed(heartbeat(100, 'member-2'), { generationId: 2 }),
+      ),
+    ],
+    /^problem: .* "reader".* joined the group during that time\.$/m,
+  ],
+  'hangs of different lengths in two partitions': [
+    [
+      writer(100),
+      consumerConnection(
+        works(10),
+        everySecond(30, (n) => commitsOther(n + 0.6, endAt(n))),
+        everySecond(10, (n) => commitsOther(n + 100.6, endAt(99) + n)),
+        everySecond(10, (n) => commits(n + 100.7, endAt(99) + n)),
+        beats(100),
+      ),
+    ],
+    /^problem: .* partitions 0 and 1 of topic "orders" for up to 90.7 s/,
   ],
   'a commit that the capture lost': [
     without('lost', writer(70), numbered(consumerConnection(works(10), changed(commitsAll(20), { groupInstanceId: 'lost' }), beats(70)))),
@@ -149,7 +221,7 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   ],
   'a hang since before the capture, within max.poll.interval.ms': [
     [writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 300)],
-    /^notice: .*"reader" sent heartbeats but no commit\. The capture is too short/,
+    /^notice: .*"reader" in the group, but no accepted commit there\. The capture is too short/,
   ],
   'a hang since before the capture, beyond it': [[writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 302)], /^problem: /],
   'a group that nobody uses': [[writer(400, 10), exporter(0, 1, 400)], null],
@@ -221,7 +293,7 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   'a longer transaction': [[consumerConnection(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
   'regular long transactions': [
     [consumerConnection(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))],
-    /^notice: .* took 50 s\.$/,
+    /^notice: .* took at least 50 s\.$/,
   ],
   'a transaction thrice as long as before': [
     [consumerConnection(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))],

@@ -82,7 +82,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'records-passed-over',
     about: 'a reset to the end on a new connection; not a replica that was behind',
     trigger: [consumerConnection(outOfRange(2, 10)), connectionOnPort('reader', 1, reads(3, 1000, 0, 1000, { logStartOffset: 20 }))],
-    script: /990 records .* 10 had been deleted\. The client jumped over 980 more that are still in the log/,
+    script: /990 records .* 10 had been deleted\. The client jumped over 980 more that were still in the log/,
     nearMiss: [consumerConnection(outOfRange(2, 10), reads(3, 10, 1, 1000))],
   },
   {
@@ -130,6 +130,20 @@ export const trafficScenes: readonly Scene[] = [
     trigger: lagging((n) => (n <= 20 ? 5 * n : Math.max(0, 300 - 10 * n))),
     script: /^notice: .* to 100 records in 20 s.* The group caught up 9 s later\.$/,
     nearMiss: [writer, consumerConnection(everySecond(10, commitsAll), commits(30.5, 110), commits(31.5, 200))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'a lag that falls back to a high level has not been caught up',
+    trigger: [consumerConnection(everySecond(32, (n) => reads(n, n <= 20 ? 5 * n : 20 * n - 300, 5, 1000 + endAt(n))))],
+    script: /^notice: .* to 1,110 records .* The lag was back at 1,020 9 s later\.$/,
+    nearMiss: lagging(() => 0),
+  },
+  {
+    code: 'lag-growing',
+    about: 'it catches up, and falls behind again',
+    trigger: lagging((n) => (n <= 20 ? 5 * n : n < 30 ? Math.max(0, 500 - 20 * n) : 9 * (n - 30))),
+    script: /^problem: .* caught up 5 s later\. The lag has since risen to 81\.$/,
+    nearMiss: lagging(() => 0),
   },
   {
     code: 'lag-growing',
@@ -253,6 +267,27 @@ export const trafficScenes: readonly Scene[] = [
   },
   {
     code: 'transaction-open',
+    about: 'a fetch session pauses and goes on; not if it then drops the partition',
+    trigger: [consumerConnection(opensSession(waitsAt(0, 50)), inSession(75, 1))],
+    script: /has been open for at least 75 s/,
+    nearMiss: [
+      consumerConnection(
+        opensSession(waitsAt(0, 50)),
+        changed(inSession(75, 1), { forgottenTopicsData: [{ topic: 'orders', partitions: [0] }] }),
+      ),
+    ],
+  },
+  {
+    code: 'transaction-open',
+    about: 'the consumer stops watching long before the capture ends; an error is no sign of the transaction',
+    trigger: [consumerConnection(waitsAt(0, 50), waitsAt(15, 50), heartbeat(60))],
+    script: /^notice: An open transaction blocked .* was open for at least 15 s .* does not show when the transaction ended\.$/,
+    nearMiss: [
+      consumerConnection(opensSession(waitsAt(0, 50)), changed(reads(75, 50, 0, -1, { errorCode: 6 }), { sessionId: 5, sessionEpoch: 1 })),
+    ],
+  },
+  {
+    code: 'transaction-open',
     about: 'a long one of a busy producer ends; not short ones back to back',
     trigger: [
       connectionOnPort(
@@ -327,7 +362,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'consumer-stuck',
     about: 'beside a healthy process with its client id; not three that each retry once',
     trigger: [consumerConnection(everySecond(5, (n) => reads(2 * n, 7, 3, 10))), connectionOnPort('reader', 1, everySecond(40, keepsUp))],
-    script: /^problem: Client "reader" is stuck at offset 7/,
+    script: /^problem: Client "reader" was stuck at offset 7 (?!.*moved on)/,
     // The stuck process sends its last Fetch after 8 s, and stays connected.
     also: ['fetching-stopped'],
     nearMiss: range(3).map((n) => connectionOnPort('reader', n, reads(n, 7, 3, 10), reads(n + 6, 7, 3, 10))),
@@ -369,6 +404,13 @@ export const trafficScenes: readonly Scene[] = [
     nearMiss: [writer, { ...consumerConnection(everySecond(10, keepsUp)), closedBy: 'client' }],
   },
   {
+    code: 'fetching-stopped',
+    about: 'not while its Fetch has no response',
+    trigger: [writer, consumerConnection(everySecond(10, keepsUp))],
+    script: /300 records arrived that it did not read/,
+    nearMiss: [writer, consumerConnection(everySecond(10, keepsUp), { ...keepsUp(10), response: null })],
+  },
+  {
     code: 'commit-too-low',
     about: 'three commits that stand, not two',
     trigger: committing(4, () => 1),
@@ -387,7 +429,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'commit-too-low',
     about: 'each start gets the last record again; not where that offset is a marker',
     trigger: range(3).map((n) => connectionOnPort('reader', n, reads(9 * n, 9, 1, 10), commits(9 * n + 1, 9))),
-    script: /fetched the last record again 3 times\./,
+    script: /3 connections of the client began by fetching the last record\./,
     nearMiss: range(3).map((n) =>
       connectionOnPort(
         'reader',
@@ -419,6 +461,21 @@ export const trafficScenes: readonly Scene[] = [
     script:
       'notice: Client "reader" lost 3 fetch sessions at broker 10.0.0.1:9092 | Client "reader" got FETCH_SESSION_ID_NOT_FOUND 3 times from broker 10.0.0.1:9092, and lost a fetch session each time. The sessions were probably evicted by client "etl", which opened 10 sessions and never used one again.',
     nearMiss: [evicted(1)],
+  },
+  {
+    code: 'fetch-sessions-lost',
+    about: 'a client that uses one of its sessions again is not blamed',
+    trigger: [
+      evicted(3),
+      connectionOnPort(
+        'etl',
+        1,
+        everySecond(10, (n) => opensSession(reads(n / 5, 7, 0, 7))),
+        inSession(2, 1),
+      ),
+    ],
+    script: /cache is probably full\.$/,
+    nearMiss: [evicted(2)],
   },
   {
     code: 'fetch-sessions-lost',
@@ -492,5 +549,12 @@ export const trafficScenes: readonly Scene[] = [
     trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
     script: /^notice: .*The backlog cleared 1 s after its peak\.$/,
     nearMiss: delayed((n) => n / 2, 0.002),
+  },
+  {
+    code: 'producer-backlog',
+    about: 'it has not cleared if it builds up again',
+    trigger: delayed((n) => (n < 13 ? n / 2 : 0.8 * (n - 13)), 0.9),
+    script: /grew by 6 s within 12 s\.$/,
+    nearMiss: delayed(() => 0, 0.9),
   },
 ];

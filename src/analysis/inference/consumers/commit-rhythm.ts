@@ -1,4 +1,5 @@
 import { type CommittedOffset, knownSince } from '../../entities/offsets.ts';
+import type { Point } from '../../model/series.ts';
 
 // Estimates how often a consumer usually commits. Times are seconds since 1970, as in the model's time series.
 
@@ -8,6 +9,8 @@ export const MIN_INTERVALS = 3;
 export const STALL_FACTOR = 3;
 /** A consumer that has worked through a backlog for this long has shown its usual interval. */
 const BACKLOG_SECONDS = 60;
+/** Times that differ by no more than this fraction of a stall count as equal. */
+const TOLERANCE = 0.1;
 
 export interface Span {
   readonly from: number;
@@ -16,6 +19,10 @@ export interface Span {
 
 export function lengthOf({ from, to }: Span): number {
   return to - from;
+}
+
+export function isMuchShorter(span: Span, than: Span): boolean {
+  return lengthOf(span) < (1 - TOLERANCE) * lengthOf(than);
 }
 
 export function middleOf(span: Span): number {
@@ -52,6 +59,21 @@ export function showsUsualInterval(lag: CommittedOffset): boolean {
   const backlogEnd = lag.log?.highWatermark.at(knownSince(lag) ?? 0) ?? Number.POSITIVE_INFINITY;
   const afterBacklog = moves.filter(({ value }) => value > backlogEnd);
   return afterBacklog.length >= MIN_INTERVALS || movedAt(lag) - (moves[0] ?? first).time >= BACKLOG_SECONDS;
+}
+
+/**
+ * The time, in seconds, from writing a record to committing it, if that is the same at all commits and accounts for the stall. A consumer
+ * of a retry topic waits like that on purpose.
+ */
+export function fixedDelay({ committed, log }: CommittedOffset, stall: Span): number | null {
+  const points = committed.points();
+  const delays = points.slice(1).flatMap(({ time }, at) => {
+    const writtenAt = log?.highWatermark.roseAboveAt((points[at] as Point).value) ?? null;
+    return writtenAt === null ? [] : time - writtenAt;
+  });
+  const [shortest, longest] = [Math.min(...delays), Math.max(...delays)];
+  const isFixed = Math.max(longest, lengthOf(stall)) - shortest <= TOLERANCE * lengthOf(stall);
+  return isFixed && delays.length >= MIN_INTERVALS ? longest : null;
 }
 
 /** Whether, in the middle third of a span, the consumer committed records that had been written before that third. */

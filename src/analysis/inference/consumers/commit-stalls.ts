@@ -10,6 +10,7 @@ import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { wouldShow } from '../coverage.ts';
 import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
 import {
+  isMuchShorter,
   lengthOf,
   longestWait,
   MIN_INTERVALS,
@@ -67,6 +68,8 @@ export interface CommitStall extends PartitionStall {
   /** The longest time that records waited outside this stall; null if the capture has too few commits to tell. */
   readonly usualSeconds: number | null;
   readonly isFetching: boolean;
+  /** Whether some of the partitions were stalled for much less time than the longest. */
+  readonly hasShorter: boolean;
 }
 
 interface GroupState {
@@ -238,5 +241,6 @@ function unusuallyLong(
   if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(siblings, longest)))) return [];
   const { group } = longest.committedOffset;
   const committedOffsets = stalled.map(({ committedOffset }) => committedOffset);
-  return [{ ...longest, group, committedOffsets, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
+  const hasShorter = stalled.some((each) => isMuchShorter(each, longest));
+  return [{ ...longest, group, committedOffsets, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching, hasShorter }];
 }

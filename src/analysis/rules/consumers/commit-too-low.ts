@@ -113,7 +113,7 @@ function describe(group: Group, { lags, example, committer, rereads, signs }: Lo
     text: [
       message`${who} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others)}`,
-      rereads > 0 && message`after restarts, the client fetched the last record again ${say.times(rereads)}`,
+      rereads > 0 && message`${say.counted(rereads, 'connection')} of the client began by fetching the last record`,
       message`the client probably commits one too low, sending the last processed offset instead of the next one`,
     ],
     about: { clients: [committer.client], groups: [group], topics: [partition.topic] },

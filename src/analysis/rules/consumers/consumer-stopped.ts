@@ -1,21 +1,23 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { connectionOf } from '../../entities/connections.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { aboutResource, type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
-import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
+import { fixedDelay, isMuchShorter, lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { wouldShow, wouldShowResponse } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
+import { elapsed } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import type { StableOffsetWait } from '../../model/fetch-position.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
@@ -25,6 +27,9 @@ import { countedPartitions } from './shared/wording.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
 const RARE_COMMIT_SECONDS = 150;
+
+/** Client libraries let the broker hold a Fetch for at most this long by default. */
+const USUAL_WAIT_MILLIS = 5000;
 
 const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
 
@@ -66,6 +71,7 @@ export const consumerStopped: Rule = {
 /** A sentence on why the capture can't show that the stall is a problem; null if it can. */
 function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
   const { state, usualSeconds, owner, isFetching, committedOffset } = stall;
+  if (delayOf(stall) !== null) return message`the delay may be intended, as it is in a retry topic`;
   if (state === 'resumed')
     return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
   if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
@@ -73,9 +79,32 @@ function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
   if (isGone && mayBeJob(cluster, stall, owner, committedOffset.committer))
     return message`the capture is too short to tell whether this is a job that will run again`;
   if (usualSeconds === null && isFetching) return message`the capture is too short to tell whether the consumer just commits rarely`;
+  if (abandonedFetchOf(cluster, stall) !== undefined) return null;
   const allowedSeconds = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
   if (lengthOf(stall) >= Math.max(allowedSeconds, RESTART_SECONDS)) return null;
   return message`the capture is too short to tell this from ${isGone ? 'a restart' : 'a slow poll or a pause'}`;
+}
+
+function delayOf(stall: CommitStall): number | null {
+  return stall.state === 'resumed' ? fixedDelay(stall.committedOffset, stall) : null;
+}
+
+/** By client, the Fetch requests that it gave up by closing the connection, although they allowed the broker to wait longer. */
+const abandonedFetches = derived((cluster) => {
+  const abandoned = cluster.connections.unanswered.all().flatMap(({ origin, allowedWait: { allowedMillis } }) => {
+    const connection = origin.apiKey === FETCH ? connectionOf(cluster, origin) : undefined;
+    if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(cluster, origin, connection.ended)) return [];
+    const millis = elapsed(origin.first, connection.ended);
+    return millis > USUAL_WAIT_MILLIS && millis < allowedMillis && Number.isFinite(allowedMillis) ? { origin, millis, allowedMillis } : [];
+  });
+  return indexed(abandoned, ({ origin }) => origin.client);
+});
+
+/** A Fetch that the consumer gave up during a stall in which it got no records. */
+function abandonedFetchOf(cluster: Cluster, { state, owner, committedOffset, isFetching, from, to }: CommitStall) {
+  const client = (owner?.latest ?? committedOffset.committer)?.client;
+  const own = client && state === 'present' && !isFetching ? abandonedFetches(cluster).get(client) : undefined;
+  return own?.find(({ origin, millis }) => secondsAt(origin.first) + millis / 1000 > from && secondsAt(origin.first) < to);
 }
 
 /**
@@ -131,17 +160,25 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const records = sumOf(stalls, (each) => each.records);
   const proof =
     stall.state === 'resumed' ? (committedOffset.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? committedOffset.committed.seen);
+  const delay = delayOf(stall);
+  const abandoned = abandonedFetchOf(cluster, stall);
+  const hasShorter = stalls.some((each) => each.hasShorter || isMuchShorter(each, stall));
 
-  const duration = say.duration(lengthOf(stall) * 1000);
+  const duration = message`${hasShorter ? 'up to ' : ''}${say.duration(lengthOf(stall) * 1000)}`;
   const where = say.listed([...byTopic.values()].map(say.partitions));
   const effect = message`${say.group(group)} did not advance ${partitions.length === 1 ? message`from offset ${offset} ` : ''}in ${where} for ${duration}`;
   return {
     title: message`${say.group(group)} made no progress for ${duration} in ${countedPartitions(partitions)}`,
     text: [
       effect,
-      usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
+      delay !== null
+        ? message`it commits records about ${say.duration(Math.round(delay) * 1000)} after they were written`
+        : usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
       message`its lag there reached ${say.counted(records, 'record')}`,
       whatConsumerDid(cluster, stall, members),
+      abandoned &&
+        message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
+      abandoned && message`its request timeout is probably shorter than its maximum fetch wait`,
     ],
     doubt: doubtOf(cluster, stall),
     about: { groups: [group], topics, clients: [...origins, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
@@ -181,15 +218,23 @@ function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Memb
 
 function whatConsumerDid(
   cluster: Cluster,
-  { state, owner, committedOffset, isFetching }: CommitStall,
+  { state, owner, committedOffset, isFetching, from, to }: CommitStall,
   members: readonly Member[],
 ): Message | null {
   if (state === 'resumed') return message`then the group resumed`;
   const names = say.listed(members.map((member) => memberName(cluster, member)));
   const who = owner ? names : committedOffset.committer && say.client(committedOffset.committer.client);
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
-  if (who === null) return members.length === 0 ? null : message`${names} sent heartbeats but no commit`;
+  if (who === null) return members.length === 0 ? null : message`the capture shows ${names} in the group, but no accepted commit there`;
+  if (owner?.end?.how === 'removed') return message`the coordinator removed ${memberName(cluster, owner)} from the group`;
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
   if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;
-  return owner ? message`${who} stayed in the group${isFetching ? ' and kept fetching' : ''}` : message`the last commit came from ${who}`;
+  if (owner === null) return message`the last commit came from ${who}`;
+  if (owner.isNew && secondsAt(owner.origin.first) > from) return message`${memberName(cluster, owner)} joined the group during that time`;
+  const hasStayed = members.every((member) => isMemberThroughout(member, from, to));
+  return hasStayed ? message`${who} stayed in the group${isFetching ? ' and was still fetching' : ''}` : null;
+}
+
+function isMemberThroughout({ isNew, origin, latest, end, sessionTimeoutMillis }: Member, from: number, to: number): boolean {
+  return end === null && !(isNew && secondsAt(origin.first) > from) && to - secondsAt(latest.last) <= sessionTimeoutMillis / 1000;
 }

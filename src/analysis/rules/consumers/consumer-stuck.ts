@@ -60,8 +60,7 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
     if (count < MIN_READS) continue;
     const { position, offset } = same.at(-1) ?? same[0];
     const { first, last } = spanOf(same);
-    // Generous, since retries may back off exponentially.
-    const pause = Math.max(MIN_MILLIS, (10 * elapsed(first, last)) / count);
+    const pause = longestPause({ first, last, count });
     const isOwn = (other: FetchPosition) => other === position || isAfter(other.origin.first, last);
     const hasReadOn = positionsOfReader(cluster, position).some(
       (other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause,
@@ -76,6 +75,11 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
     const isOver = hasCommitted || hasReadOn || offset !== position.reread?.offset;
     yield { offset, count, first, last, position, group, isRestart: false, isOver };
   }
+}
+
+/** How long the next reread may take to come, in milliseconds. Generous, since retries may back off exponentially. */
+function longestPause({ first, last, count }: Omit<Reread, 'offset'>): number {
+  return Math.max(MIN_MILLIS, (10 * elapsed(first, last)) / count);
 }
 
 /**
@@ -133,8 +137,9 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
   const waiting = (partition.log?.highWatermark.value ?? offset) - offset;
   const others = new Set(same.map((each) => each.position.partition)).size - 1;
   const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
+  const isPast = isOver || elapsed(last, cluster.capture.end) > longestPause(stuck);
 
-  const isStuckAt = message`${isOver ? 'was' : 'is'} stuck at offset ${offset}`;
+  const isStuckAt = message`${isPast ? 'was' : 'is'} stuck at offset ${offset}`;
   const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
   return {
     title: message`${shortName(consumer)} ${isStuckAt} of ${say.topic(topic)}`,
@@ -143,7 +148,7 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
       message`${reads}${isOver ? ', and then moved on' : ''}`,
       !isOver && waiting > 1 && message`there are ${say.counted(waiting, 'record')} waiting`,
       others > 0 && message`the same happened in ${say.counted(others, 'other partition')}`,
-      mayFail && message`the application probably ${isOver ? 'failed' : 'fails'} on a record`,
+      mayFail && message`the application probably ${isPast ? 'failed' : 'fails'} on a record`,
     ],
     about,
     count,

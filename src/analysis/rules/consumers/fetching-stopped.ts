@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -12,7 +12,8 @@ import { grewAt } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, startsIn } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { isAfter } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
@@ -55,10 +56,20 @@ function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
   const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
   const from = Math.max(secondsAt(lastRead), end.roseAboveAt(Math.max(deliveredTo, position.offset)) ?? to);
   if (to - from < allowedSeconds || !wouldShow(cluster, origin, lastRead, closed) || !grewAt(position, from, to)) return null;
+  if (awaitsResponse(cluster, position, (from + to) / 2)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
   if (lagsOfReader(cluster, position).length > 0 || mayBeReassigned(cluster, position, secondsAt(lastRead))) return null;
   return { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
+}
+
+const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ origin }) => origin.endpoint));
+
+/** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
+function awaitsResponse(cluster: Cluster, { origin: { endpoint, server, first } }: FetchPosition, time: number): boolean {
+  return (unansweredByEndpoint(cluster).get(endpoint) ?? []).some(
+    ({ origin }) => origin.apiKey === FETCH && origin.server === server && isAfter(origin.first, first) && secondsAt(origin.first) < time,
+  );
 }
 
 /** Whether, after `since`, another connection began to read the partition or the consumer's group rebalanced. */
@@ -77,7 +88,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
-      message`in the following ${say.duration((to - from) * 1000)}, ${say.counted(records, 'record')} arrived and were not read`,
+      message`in the following ${say.duration((to - from) * 1000)}, ${say.counted(records, 'record')} arrived that it did not read`,
     ],
     doubt: message`the capture cannot tell a hang from a pause or a reassignment`,
     about: { ...aboutConsumers([position]), topics: [topic] },

@@ -26,6 +26,8 @@ const MIN_GROWTH_RECORDS = 10;
 const BUFFERED_POLLS = 2;
 /** A partition with more than this share of the growth may be a hot one. */
 const DOMINANT_SHARE = 0.8;
+/** A consumer has caught up once no more than this share of its highest lag is left. */
+const CAUGHT_UP_SHARE = 0.2;
 
 /** The lag of one group, or of one consumer, in one topic. */
 interface TopicLag {
@@ -164,14 +166,17 @@ function describe(topicLag: TopicLag, growth: Growth): Finding {
   const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
   // The tables show the lag at the start and end of the capture, which also includes the records written since the last commit.
   const measured = group === null ? '' : ', measured at its commits';
+  const recovery = ({ value }: Point) =>
+    value <= CAUGHT_UP_SHARE * peak.value
+      ? message`the ${group === null ? 'client' : 'group'} caught up`
+      : message`the lag was back at ${say.number(value)}`;
   return {
     title,
     text: [
       message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
       message`in that time, producers wrote ${say.counted(produced, 'record')}`,
-      end
-        ? message`the ${group === null ? 'client' : 'group'} caught up ${say.duration((end.time - peak.time) * 1000)} later`
-        : isRecovering && message`the lag has since fallen to ${say.number(latest.value)}`,
+      end && message`${recovery(end)} ${say.duration((end.time - peak.time) * 1000)} later`,
+      (end ? !isRecovering : isRecovering) && message`the lag has since ${end ? 'risen' : 'fallen'} to ${say.number(latest.value)}`,
     ],
     about: { topics: [topic], groups, clients },
     count: peak.value,

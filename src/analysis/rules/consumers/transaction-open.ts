@@ -47,7 +47,7 @@ export const transactionOpen: Rule = {
   *find(cluster) {
     const all = [...blockedIn(cluster)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
     const keyOf = ({ position, owner, wait }: Blocked) => [position.topic, owner?.transactionalId, wait.isOver];
-    for (const same of grouped(all, keyOf)) yield describe(same);
+    for (const same of grouped(all, keyOf)) yield describe(cluster, same);
   },
 };
 
@@ -105,7 +105,7 @@ function harmOf(same: NonEmpty<Blocked>): Harm | null {
 }
 
 /** `same` are the consumers that one transaction blocks in one topic, with the longest wait first. */
-function describe(same: NonEmpty<Blocked>): Finding {
+function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
   const [{ position, wait, owner }] = same;
   const { topic } = position;
   const consumers = same.map((each) => each.position);
@@ -117,19 +117,22 @@ function describe(same: NonEmpty<Blocked>): Finding {
 
   const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.origin.client)}`;
   const duration = say.duration(waitMillis(wait));
-  const isOpen = message`${wait.isOver ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
-  const is = wait.isOver ? 'was' : 'is';
+  // A consumer that stops fetching the partition doesn't learn when the transaction ends.
+  const isPast = wait.isOver || elapsed(wait.until.last, cluster.capture.end) >= MIN_MILLIS;
+  const isOpen = message`${isPast ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
+  const is = isPast ? 'was' : 'is';
   const unread = say.counted(records, 'record');
   return {
-    title: message`an open transaction ${wait.isOver ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
+    title: message`an open transaction ${isPast ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
     text: [
       message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
       name && !isOwnerCertain && message`it ${is} probably ${name}`,
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
-      message`with read_committed, ${fullNames(consumers)} ${wait.isOver ? message`could not read ${unread} until the transaction ended` : message`cannot read ${unread}`}`,
-      isRegular(wait) && message`a different transaction took ${say.duration(wait.otherMillis)}`,
+      message`with read_committed, ${fullNames(consumers)} ${isPast ? 'could not' : 'cannot'} read ${unread}${wait.isOver ? ' until the transaction ended' : ''}`,
+      isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
+      isRegular(wait) && message`a different transaction took at least ${say.duration(wait.otherMillis)}`,
     ],
-    doubt: isRegular(wait) || wait.isOver ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
+    doubt: isRegular(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
     about: { topics: [topic], clients, groups },
     count: records,
     first: wait.first,

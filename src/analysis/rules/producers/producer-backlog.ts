@@ -5,7 +5,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { riseOf } from '../../inference/trend.ts';
+import { type Rise, riseOf } from '../../inference/trend.ts';
 import type { Sender } from '../../model/producers.ts';
 import { instantAt } from '../../model/series.ts';
 
@@ -41,7 +41,7 @@ export const producerBacklog: Rule = {
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
-          end && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
+          end && same.every(hasCleared) && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
         ],
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),
@@ -54,6 +54,11 @@ export const producerBacklog: Rule = {
     }
   },
 };
+
+/** Whether the delay fell back, and stayed low. */
+function hasCleared({ from, peak, end, latest }: Rise): boolean {
+  return end !== null && latest.value < (from.value + peak.value) / 2;
+}
 
 /**
  * Detects a growing delay between record timestamps and acknowledgments. Only growth counts, because clocks differ. A producer that hardly

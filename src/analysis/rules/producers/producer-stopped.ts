@@ -31,7 +31,9 @@ export const producerStopped: Rule = {
       failure.origin.client.id,
       failure.code,
     ])) {
-      const [{ failure, topic, millis, pause }] = group;
+      const [{ failure, topic }] = group;
+      const millis = group.reduce((shortest, each) => Math.min(shortest, each.millis), Number.POSITIVE_INFINITY);
+      const pause = maxOf(group, (each) => each.pause);
       const origins = group.map((each) => each.failure.latest);
       const clients = unique(origins, ({ client }) => client);
       const topics = unique(group, (each) => each.topic);
@@ -40,7 +42,7 @@ export const producerStopped: Rule = {
         title: message`${say.client(failure.latest.client)} stopped producing after ${say.error(failure.code)}`,
         text: [
           message`${effect} after ${say.error(failure.code)}`,
-          message`it sent no Produce request there in the last ${say.duration(millis)} of the capture`,
+          message`the capture shows no Produce request there in its last ${say.duration(millis)}`,
           message`before the error, its longest pause was about ${say.duration(pause)}`,
         ],
         about: { topics, errors: [failure.code] },

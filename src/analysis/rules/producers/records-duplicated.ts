@@ -39,7 +39,7 @@ export const recordsDuplicated: Rule = {
         title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.counted(records, 'duplicate record')}`,
         text: [
           effect,
-          message`the producer is not idempotent, and sent ${say.counted(batches, 'batch')} again after ${after}`,
+          message`the producer is not idempotent, and sent ${say.counted(batches, 'batch')} again${batches > 1 ? ', the first' : ''} after ${after}`,
           isProven
             ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
             : message`the capture shows an acknowledgment only for the retry`,

@@ -45,7 +45,7 @@ export const timestampsSkewed: Rule = {
         text: [
           unit
             ? message`${wrote} with timestamps such as ${timestamp}, which is ${wrongDate}`
-            : message`${wrote} with timestamps ${skew} ${isAhead(first) ? 'after' : 'before'} the capture's clock`,
+            : message`${wrote} with skewed timestamps, the first of them ${skew} ${isAhead(first) ? 'after' : 'before'} the capture's clock`,
           unit && message`the timestamps are probably in ${unit} instead of milliseconds`,
           isLost && message`retention counts from the timestamp, and has already deleted some of these records`,
           isLost && message`the log start offset has passed them`,
