@@ -8,6 +8,7 @@ import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import type { PacketNames } from '../instants.ts';
+import { derived } from '../model/cluster.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -19,11 +20,22 @@ export interface Found {
   readonly row: FindingRow;
 }
 
-/** Runs the rules on the whole capture, and returns the findings that match the filter: the worst first, each symptom after its cause. */
-export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
-  const { cluster } = scope;
+/** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
+const linkedFindings = derived((cluster) => {
   const completed = (finding: Finding) => withCluster(cluster, withConfigValues(cluster, finding));
-  const all = link(rules.flatMap((rule) => Array.from(rule.find(cluster), (finding) => ({ rule, finding: completed(finding) }))));
+  return link(rules.flatMap((rule) => Array.from(rule.find(cluster), (finding) => ({ rule, finding: completed(finding) }))));
+});
+
+/** How many problems the filter leaves out. */
+export function hiddenProblems(scope: Scope): number {
+  const all = linkedFindings(scope.cluster);
+  const chosen = chosenFindings(all, scope);
+  return all.filter((each) => each.cause === null && each.finding.harm && !chosen.has(each)).length;
+}
+
+/** The findings that match the filter, in the order of {@link linkedFindings}. */
+export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
+  const all = linkedFindings(scope.cluster);
   const ids = new Map(all.map((linked, index) => [linked, `f${index + 1}`]));
   const chosen = chosenFindings(all, scope);
   return all
