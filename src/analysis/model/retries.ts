@@ -1,4 +1,5 @@
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import type { Client } from './clients.ts';
 import type { Batches, Produced } from './traffic-events.ts';
 
 /** A broker recognises a retry among a producer's last five batches (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`). */
@@ -6,6 +7,8 @@ const RETAINED_BATCHES = 5;
 
 /** A series of batches with consecutive sequence numbers that a partition accepted from an idempotent producer. */
 interface Run {
+  /** A proxy sends the same batches as its client, but they are not retries. */
+  readonly client: Client;
   readonly epoch: number;
   readonly firstSequence: number;
   nextSequence: number;
@@ -20,16 +23,24 @@ export class Retries<Attempt> {
   readonly #failed = new Recent<string, Attempt>();
 
   /** Whether this batch of an idempotent producer was already counted as accepted. If not, and it `isAccepted` now, it is recorded. */
-  isDuplicate(topic: number, { partition, batches, baseOffset }: Produced, isAccepted: boolean): boolean {
+  isDuplicate(topic: number, { origin, partition, batches, baseOffset }: Produced, isAccepted: boolean): boolean {
     const { producerId, producerEpoch: epoch, baseSequence: sequence, records } = batches;
     if (producerId < 0 || sequence < 0) return false;
     const key = `${topic} ${partition} ${producerId}`;
     let run = this.#runs.get(key);
+    if (run?.client !== origin.client) run = undefined;
     // A request without a response is reported when its connection ends, long after its retry.
     if (!isAccepted) return run?.epoch === epoch && sequence >= run.firstSequence && sequence < run.nextSequence;
     if (run?.epoch === epoch && baseOffset <= run.lastOffset && run.recent.includes(sequence)) return true;
     if (run?.epoch !== epoch || run.nextSequence !== sequence) {
-      run = { epoch, firstSequence: sequence, nextSequence: 0, lastOffset: 0, recent: Array(RETAINED_BATCHES).fill(-1) };
+      run = {
+        client: origin.client,
+        epoch,
+        firstSequence: sequence,
+        nextSequence: 0,
+        lastOffset: 0,
+        recent: Array(RETAINED_BATCHES).fill(-1),
+      };
     }
     run.nextSequence = sequence + records;
     run.lastOffset = baseOffset;
