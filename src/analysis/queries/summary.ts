@@ -2,7 +2,7 @@
 // is still being read. This file assembles the rows of `summary`. `traffic.ts`, `timeline.ts` and `diff.ts` serve the commands of those
 // names, `profiles/` describes each client, and `overview/` prepares the page of `report`.
 
-import { grouped, sumOf } from '../../base/collections.ts';
+import { grouped, indexed, maxOf, sumOf } from '../../base/collections.ts';
 import { message, messageText, plain, typed, withMessages } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { ApiRow, CaptureRow, ClientRow, RefusalRow, SummaryRow } from '../../contract/rows.ts';
@@ -17,12 +17,13 @@ import { oriented } from '../entities/connections.ts';
 import { resolvedFailure } from '../entities/failures.ts';
 import { hintOf } from '../findings/wording/hints.ts';
 import { exposuresOf } from '../inference/connections/exposures.ts';
-import { elapsed, type PacketNames, spanOf } from '../instants.ts';
+import { compareTimes, elapsed, type PacketNames, spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
 import type { Counts } from '../model/counts.ts';
 import type { Failure, NamedResource } from '../model/errors.ts';
+import type { ConfigClient, RequestCounts } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
@@ -80,28 +81,41 @@ function apiRows({ requests: { apis } }: Counts): ApiRow[] {
     }));
 }
 
+/** One row for each client id. The busiest minute, and whether that is a storm, are those of one cluster, as in the finding. */
 function clientRows({ requests }: Counts, seconds: number | null, packets: PacketNames): ClientRow[] {
-  return [...requests.configClients]
-    .sort(([, one], [, other]) => other.requests - one.requests)
-    .map(([clientId, client]) => ({
-      type: 'client',
-      clientId,
-      software: client.software.length === 0 ? null : client.software,
-      addresses: client.addresses,
-      principals: client.principals,
-      connections: client.connections,
-      requests: client.requests,
-      answered: client.answered,
-      versions: { ...client.versions },
-      requestsPerMinute: ratio(client.requests * 60, seconds ?? 0, 2),
-      mostIn60Seconds: client.busiest.most,
-      resourcesPerRequest: ratio(client.resources, client.decoded, 2),
-      allKeysShare: ratio(client.allKeys, client.resources, 4),
-      requestBytes: client.requestBytes,
-      responseBytes: client.responseBytes,
-      storm: client.isStorm,
-      ...(client.first === null ? { packet: null } : packets.ref(client.first)),
-    }));
+  const rows = Array.from(
+    indexed(requests.configClients, ([clientId]) => clientId),
+    ([clientId, entries]): ClientRow => {
+      const inClusters = entries.map(([, client]) => client);
+      const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>
+        sumOf(inClusters, (client) => client[member]);
+      const all = <Item>(itemsOf: (client: ConfigClient) => readonly Item[]) =>
+        grouped(inClusters.flatMap(itemsOf), (item) => item).map(([item]) => item);
+      const software = all((client) => client.software);
+      const versions = all((client) => Object.keys(client.versions));
+      const [first] = all((client) => (client.first ? [client.first] : [])).sort(compareTimes);
+      return {
+        type: 'client',
+        clientId,
+        software: software.length === 0 ? null : software,
+        addresses: all((client) => client.addresses),
+        principals: all((client) => client.principals),
+        connections: sum('connections'),
+        requests: sum('requests'),
+        answered: sum('answered'),
+        versions: Object.fromEntries(versions.map((version) => [version, sumOf(inClusters, (client) => client.versions[version] ?? 0)])),
+        requestsPerMinute: ratio(sum('requests') * 60, seconds ?? 0, 2),
+        mostIn60Seconds: maxOf(inClusters, ({ busiest }) => busiest.most ?? 0) || null,
+        resourcesPerRequest: ratio(sum('resources'), sum('decoded'), 2),
+        allKeysShare: ratio(sum('allKeys'), sum('resources'), 4),
+        requestBytes: sum('requestBytes'),
+        responseBytes: sum('responseBytes'),
+        storm: inClusters.some(({ isStorm }) => isStorm),
+        ...(first === undefined ? { packet: null } : packets.ref(first)),
+      };
+    },
+  );
+  return rows.sort((one, other) => other.requests - one.requests);
 }
 
 function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {

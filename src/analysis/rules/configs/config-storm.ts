@@ -35,7 +35,9 @@ export const configStorm: Rule = {
         text: [
           most < client.requests ? message`${sent}, up to ${say.number(most)} within a minute` : message`${sent} within a minute`,
           average >= 100 && message`that is ${rate} on average`,
-          message`${client.allKeys < client.resources ? 'nearly ' : ''}every request asked for all configs instead of naming keys`,
+          client.allKeys < client.resources
+            ? message`for ${Math.floor((100 * client.allKeys) / client.resources)} % of the resources, the requests asked for all configs instead of naming keys`
+            : message`every request ${client.decoded < client.requests ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`,
           hosts.length >= MAX_LISTED_PER_CLIENT && plain('further hosts were not counted'),
         ],
         about: { clients, ...(hasSeveralClusters(cluster) && { servers: client.servers }) },
