@@ -1,7 +1,7 @@
-import { indexed } from '../../base/collections.ts';
+import { grouped, indexed, maxOf, sumOf } from '../../base/collections.ts';
 import { elapsed } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
-import type { Failure as StoredFailure } from '../model/errors.ts';
+import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
 import { PROPAGATION_MILLIS } from '../timings.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
@@ -37,6 +37,25 @@ export function resolvedFailure(cluster: Cluster, failure: StoredFailure): Failu
     group: groupId === null ? null : groupAt(cluster, groupId, origin.server),
     isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
   };
+}
+
+/**
+ * The number of responses behind some failures. A response that failed for several resources counts once. If the list has only some of a
+ * response's failures, the result can be too low, but never too high.
+ */
+export function countResponses(failures: readonly Failure[]): number {
+  const mostForOneResource = (own: readonly Failure[]) =>
+    maxOf(
+      grouped(own, ({ code, resource }) => [code, resource]),
+      (episodes) => sumOf(episodes, ({ count }) => count),
+    );
+  const bySender = grouped(failures, ({ origin, code }) => [origin.client.serial, origin.apiKey, code === THROTTLED]);
+  return sumOf(bySender, (own) =>
+    Math.max(
+      mostForOneResource(own),
+      sumOf(own, (each) => each.firstInResponses),
+    ),
+  );
 }
 
 const clientAndError = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;

@@ -49,6 +49,8 @@ export class Failure {
   readonly details: ErrorDetails;
   /** The number of responses with the error. */
   count = 0;
+  /** How many of these responses had no other failure before this one. A response can fail for several resources. */
+  firstInResponses = 0;
   /**
    * Records in rejected batches. A retried batch counts each time. Of a batch that was split, only the records that were not resent count.
    */

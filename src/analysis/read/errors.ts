@@ -78,6 +78,7 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
   statistics.errors++;
   if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
   const batches = apiKey === PRODUCE ? producedBatches(exchange) : null;
+  let isFirst = true;
   for (const alike of indexed(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
     if (redirects.has(code) && counts === cluster) cluster.servers.redirected(origin);
@@ -90,6 +91,8 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
       const message = messageIn(response, holder);
       const partitions = same.map(({ partition }) => partition);
       const failure = counts.errors.failed(origin, code, resource, partitions, message === null ? asked : { ...asked, message });
+      if (isFirst) failure.firstInResponses++;
+      isFirst = false;
       for (const batch of partitions.flatMap((partition) => batches?.get(`${partition} ${resource?.name}`) ?? [])) {
         failure.records += batch.records;
         failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || batch.bytes, batch.bytes);

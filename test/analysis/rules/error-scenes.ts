@@ -1,5 +1,15 @@
 import { aclChange, connectionFrom, createTopic, deleteTopic, exchange, OK, ordersMetadata, quota } from '../cluster-lab.ts';
-import { alter, describe, envelope, type ScriptedConnection, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../lab.ts';
+import {
+  alter,
+  describe,
+  describeTogether,
+  envelope,
+  metadata,
+  type ScriptedConnection,
+  type ScriptedExchange,
+  saslAuthenticate,
+  saslHandshake,
+} from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
@@ -29,6 +39,12 @@ const password = (mechanism: number) =>
 const coordinator = (at: number, keyType: number, errorCode: number) =>
   exchange(at, 'FindCoordinator', 3, { key: 'billing', keyType }, { errorCode, nodeId: -1, host: '', port: -1 });
 const followerFetch = (errorCode: number) => fetch(1, {}, { 'orders-0': { errorCode } }, { fields: { replicaId: 2 } });
+const polling = (node: number, clusterId: string) =>
+  connectionFrom(
+    'ui',
+    [metadata(0, [[node, `10.0.0.${node}`, 9092]], clusterId), ...each(60, (at) => describe(at / 10, 'topic:orders', []))],
+    { client: `10.0.0.9:4000${node}`, server: `10.0.0.${node}:9092` },
+  );
 const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
 
 /** A connection with one admin request for partition 0 of `orders`. The bodies have the fields of every API that this is used for. */
@@ -366,6 +382,27 @@ export const errorScenes: readonly Scene[] = [
     script:
       'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. The topic existed within seconds, so a broker probably auto-created it (auto.create.topics.enable).',
     nearMiss: [shop(ordersMetadata(1, { errorCode: 3 }), ordersMetadata(2))],
+  },
+  {
+    code: 'request-refused',
+    about: 'one request that fails for two topics failed once',
+    trigger: [ops(describeTogether(...['topic:a', 'topic:b'].map((name) => describe(1, name, [], { errorCode: 3 }))))],
+    script: /for topics "a" and "b" failed once with UNKNOWN_TOPIC_OR_PARTITION/,
+    nearMiss: [ops(describeTogether(...['topic:a', 'topic:b'].map((name) => describe(1, name, []))))],
+  },
+  {
+    code: 'config-storm',
+    about: 'at two brokers of one cluster, unlike at two clusters',
+    trigger: [polling(1, 'cluster-a'), polling(2, 'cluster-a')],
+    script: /sent 120 DescribeConfigs requests within a minute/,
+    nearMiss: [polling(1, 'cluster-a'), polling(2, 'cluster-b')],
+  },
+  {
+    code: 'config-storm',
+    about: 'a few requests that name keys, unlike many',
+    trigger: [ops(...each(100, (at) => describe(at / 10, 'topic:orders', [], at < 8 ? { keys: ['flush.ms'] } : {})))],
+    script: /For 95 % of the resources, the requests asked for all configs/,
+    nearMiss: [ops(...each(100, (at) => describe(at / 10, 'topic:orders', [], at < 18 ? { keys: ['flush.ms'] } : {})))],
   },
   {
     code: 'config-storm',

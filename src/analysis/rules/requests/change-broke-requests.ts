@@ -121,11 +121,11 @@ function lockoutOf(cluster: Cluster, operation: Operation, failure: Failure) {
 }
 
 /** The beginning of the title. */
-function symptomMessage({ codes, records, count, apis, errors }: ErrorSummary): Message {
-  if (codes.length === 0) return message`requests were throttled ${say.times(count)}`;
+function symptomMessage({ codes, records, responses, apis, errors }: ErrorSummary): Message {
+  if (codes.length === 0) return message`requests were throttled ${say.times(responses)}`;
   if (records > 0) return message`the cluster refused ${say.counted(records, 'record')}`;
-  if (errors[0].family === 'login') return message`the login failed ${say.times(count)}`;
-  return message`${apis.length === 1 ? say.api(errors[0].failure.origin.apiKey) : 'requests'} failed ${say.times(count)}`;
+  if (errors[0].family === 'login') return message`the login failed ${say.times(responses)}`;
+  return message`${apis.length === 1 ? say.api(errors[0].failure.origin.apiKey) : 'requests'} failed ${say.times(responses)}`;
 }
 
 function fixText({ change }: CausingChange, { change: cause }: CausingChange): string {

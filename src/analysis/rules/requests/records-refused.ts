@@ -48,12 +48,12 @@ function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
   });
 }
 
-function titleOf({ failure, clients, resources, records, count, isResent }: ErrorSummary): Message {
+function titleOf({ failure, clients, resources, records, count, responses, isResent }: ErrorSummary): Message {
   const error = say.error(failure.code);
   if (isResent) return message`${say.clientsInBrief(clients)} had to split ${say.counted(count, 'batch')} after ${error}`;
   const target = resources.count > 0 ? message`to ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   if (records > 0) return message`Produce ${target} failed for ${say.counted(records, 'record')} with ${error}`;
-  return message`Produce ${target} failed ${say.times(count)} with ${error}`;
+  return message`Produce ${target} failed ${say.times(responses)} with ${error}`;
 }
 
 /** The Produce requests with acks=0, right after which the broker closed the connection. */

@@ -49,14 +49,14 @@ function identityOf(cluster: Cluster, failure: Failure): unknown {
 }
 
 function describe(cluster: Cluster, summary: ErrorSummary): Finding {
-  const { failure, clients, apis, codes, resources, count } = summary;
+  const { failure, clients, apis, codes, resources, responses } = summary;
   const { origin, code, resource, details } = failure;
   // A broker's error message about configs is specific enough to need no hint. Its message about a coordinator only repeats the error.
   const hint = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hintOf(cluster, failure, failure.last);
   const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   return errorFinding(summary, {
-    title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(count)}`,
+    title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(responses)}`,
     ...refusalFields(summary, hint, recoverySentence(summary), ...peerSentences(cluster, summary)),
     about: { configKeys: hint?.configKeys ?? [] },
     ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),

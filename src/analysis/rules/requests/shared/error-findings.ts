@@ -3,7 +3,7 @@ import { type Message, message, plain } from '../../../../contract/message.ts';
 import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
-import type { Failure } from '../../../entities/failures.ts';
+import { countResponses, type Failure } from '../../../entities/failures.ts';
 import type { AnyResource } from '../../../entities/resources.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
@@ -53,8 +53,9 @@ export function summarize(errors: NonEmpty<ReportableError>) {
     /** The error codes. Empty if the responses were only throttled. */
     codes: unique(refusals, ({ code }) => code),
     resources: resourcesOf(failures.flatMap((each) => resourceOfFailure(each) ?? [])),
-    /** The number of responses. */
+    /** The number of errors. A response that failed for several resources has several. */
     count: sumOf(failures, ({ count }) => count),
+    responses: countResponses(failures),
     /** The records that producers lost. Batches with a retriable error are sent again, so their records are not counted. */
     records: sumOf(refusals, ({ code, records }) => (errorFacts(PRODUCE, code).kind === 'failure' ? records : 0)),
     millis: elapsed(span.first, span.last),
@@ -97,13 +98,13 @@ export function harmOf(summary: ErrorSummary): Harm | null {
 }
 
 /** `once`, `24 times in 11 s` */
-export function frequencyMessage({ count, millis }: ErrorSummary): Message {
-  return message`${say.times(count)}${millis >= MIN_STATED_MILLIS ? message` in ${say.duration(millis)}` : ''}`;
+export function frequencyMessage({ responses, millis }: ErrorSummary): Message {
+  return message`${say.times(responses)}${millis >= MIN_STATED_MILLIS ? message` in ${say.duration(millis)}` : ''}`;
 }
 
 /** A sentence on who was affected, how, and how often. `target` names the resources, and must include its leading space. */
 export function effectSentence(summary: ErrorSummary, target: Message = []): Message {
-  const { apis, codes, count, records, millis } = summary;
+  const { apis, codes, records, millis } = summary;
   const [clients, errors, frequency] = [say.clients(summary.clients), say.listed(codes.map(say.error)), frequencyMessage(summary)];
   if (codes.length === 0)
     return message`a quota throttled ${clients} for up to ${say.duration(summary.longestThrottleMillis)}, ${frequency}`;
@@ -112,7 +113,7 @@ export function effectSentence(summary: ErrorSummary, target: Message = []): Mes
     return message`the cluster refused ${say.counted(records, 'record')} from ${clients}${target} with ${errors}${period}`;
   }
   if (summary.isResent)
-    return message`after ${errors}, ${clients} split ${say.counted(count, 'batch')}${target} and sent all the records again`;
+    return message`after ${errors}, ${clients} split ${say.counted(summary.count, 'batch')}${target} and sent all the records again`;
   const requests = apis.every((apiKey) => apiKey === SASL_AUTHENTICATE) ? plain('the login') : say.listed(apis.map(say.api));
   return message`${requests} from ${clients}${target} failed ${frequency} with ${errors}`;
 }
