@@ -42,7 +42,7 @@ export function skewedRecordsOf(cluster: Cluster) {
 
 /** The batches that were sent twice, by client and topic. */
 export function duplicatesOf(cluster: Cluster) {
-  return Array.from(cluster.producers.duplicates.repeats.values(), (each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
+  return Array.from(cluster.producers.repeats.values(), (each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
 }
 
 /** The Produce requests with acks=0 that were the last request of their connection. */

@@ -1,9 +1,9 @@
 import { MAX_PRODUCERS } from '../../limits.ts';
+import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
 import { elapsed } from '../instants.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { type Origin, originText } from './clients.ts';
-import { Duplicates } from './duplicates.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { Topics } from './topics.ts';
@@ -37,6 +37,18 @@ export interface SkewedRecords extends PartitionEvent {
   isDeleted: boolean;
 }
 
+/** The batches that one client sent twice to one topic. */
+export interface Repeats {
+  /** The two copies of the first batch that was sent twice. */
+  readonly original: Produced;
+  readonly retry: Produced;
+  /** The broker acknowledged both copies, so the duplicate is certain. */
+  readonly isProven: boolean;
+  batches: number;
+  records: number;
+  latest: Origin;
+}
+
 /** Milliseconds by which a timestamp is ahead of its request; NaN in a capture without times. */
 export function skewOf({ first }: Origin, timestamp: number): number {
   return timestamp - first.seconds * 1000 - first.nanos / 1e6;
@@ -53,12 +65,16 @@ export class Producers extends PerClusterStore {
   readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) =>
     originText(origin),
   );
-  readonly duplicates: Duplicates;
+  readonly repeats = this.perCluster<string, Repeats>('topics with duplicated batches', MAX_PRODUCERS, ({ retry }) =>
+    originText(retry.origin),
+  );
+  readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
+  readonly #topics: Topics;
   readonly #resolution: Resolution;
 
   constructor(limits: Limits, brokers: Brokers, topics: Topics, resolution: Resolution) {
     super(limits, brokers);
-    this.duplicates = new Duplicates(limits, brokers, topics);
+    this.#topics = topics;
     this.#resolution = resolution;
   }
 
@@ -66,7 +82,7 @@ export class Producers extends PerClusterStore {
   sent(stream: number, event: Produced, throttleMillis = 0): void {
     const { origin, acks, errorCode } = event;
     const { maxTimestamp } = event.batches;
-    this.duplicates.sent(stream, event);
+    this.#checkResend(stream, event);
     if ((errorCode === 0 || acks === 0) && maxTimestamp > 0 && isSkewed(origin, maxTimestamp)) this.#wroteSkewed(event);
     if (errorCode !== 0) return;
     const sender = this.senders.ensure(stream, () => ({
@@ -90,5 +106,38 @@ export class Producers extends PerClusterStore {
     skewed.records += records;
     skewed.latest = origin;
     skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;
+  }
+
+  /** Counts the batches that a non-idempotent producer wrote twice, or may have written twice. */
+  #checkResend(stream: number, event: Produced): void {
+    const { origin, topic, partition, acks, errorCode, baseOffset } = event;
+    const { checksum, maxTimestamp, producerId } = event.batches;
+    // Without timestamps, identical batches may simply hold identical values and be no retry.
+    if (producerId >= 0 || maxTimestamp <= 0 || acks === 0) return;
+    const resend = this.#resends.check({
+      client: origin.client,
+      stream,
+      topic,
+      partition,
+      // The same batch in another topic or cluster is no retry, and must not displace this one.
+      checksum: checksum ^ this.#topics.serialOf(topic, origin.server),
+      maxTimestamp,
+      errorCode,
+      baseOffset,
+      sentAt: secondsOf(origin.first) * 1000,
+      answeredAt: secondsOf(origin.last) * 1000,
+      event,
+    });
+    if (resend === null || resend.kind === 'retry') return;
+    this.#wroteTwice(resend.original.event, resend.retry.event, resend.kind === 'duplicate');
+  }
+
+  #wroteTwice(original: Produced, retry: Produced, isProven: boolean): void {
+    const { origin, topic, batches } = retry;
+    const create = () => ({ original, retry, isProven, batches: 0, records: 0, latest: origin });
+    const repeats = this.repeats.ensure(origin.server, `${origin.client.serial} ${isProven} ${topic}`, create);
+    repeats.batches++;
+    repeats.records += batches.records;
+    repeats.latest = origin;
   }
 }

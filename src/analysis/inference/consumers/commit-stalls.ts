@@ -92,23 +92,16 @@ interface ConsumerState {
 }
 
 export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
-  for (const committedOffsets of offsetsByGroup(cluster).values()) {
-    const candidates = new Set(
-      committedOffsets.filter((committedOffset) => mayStillBeStalled(cluster, committedOffset) || pastStall(cluster, committedOffset)),
-    );
-    if (candidates.size === 0) continue;
-    const group = stateOfGroup(cluster, committedOffsets);
-    for (const [memberOrEndpoint, own] of indexed(
-      committedOffsets,
-      (committedOffset) => ownerOf(cluster, committedOffset) ?? committedOffset.committer?.endpoint,
-    )) {
-      if (!own.some((committedOffset) => candidates.has(committedOffset))) continue;
+  for (const all of offsetsByGroup(cluster).values()) {
+    const open = new Set(all.filter((lag) => mayStillBeStalled(cluster, lag)));
+    if (open.size === 0 && !all.some((lag) => pastStall(cluster, lag))) continue;
+    const group = stateOfGroup(cluster, all);
+    for (const [memberOrEndpoint, own] of indexed(all, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint)) {
       const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
-      const consumer = { group, owner, ...progressOf(memberOrEndpoint === undefined ? committedOffsets : own) };
+      const consumer = { group, owner, ...progressOf(memberOrEndpoint === undefined ? all : own) };
       for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
-        const stalled = ofTopic.filter((committedOffset) => candidates.has(committedOffset));
-        const current = stalled.flatMap((committedOffset) => currentStall(cluster, committedOffset, consumer) ?? []);
-        const past = stalled.flatMap((committedOffset) => pastStall(cluster, committedOffset) ?? []);
+        const current = ofTopic.flatMap((lag) => (open.has(lag) && currentStall(cluster, lag, consumer)) || []);
+        const past = ofTopic.flatMap((lag) => pastStall(cluster, lag) ?? []);
         for (const same of indexed([...current, ...past], ({ state }) => state).values())
           yield* unusuallyLong(cluster, same, owner, ofTopic);
       }
@@ -117,15 +110,10 @@ export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
 }
 
 /** A cheap first check: at the end of the capture, the offset has not moved for an unusually long time. */
-function mayStillBeStalled(cluster: Cluster, committedOffset: CommittedOffset): boolean {
-  if (committedOffset.unsettledCommits > 0) return false;
-  const span = whileWaiting(
-    committedOffset,
-    firstUncommittedOffset(committedOffset),
-    movedAt(committedOffset),
-    secondsAt(cluster.capture.end),
-  );
-  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(committedOffset, null);
+function mayStillBeStalled({ capture }: Cluster, lag: CommittedOffset): boolean {
+  if (lag.unsettledCommits > 0) return false;
+  const span = whileWaiting(lag, firstUncommittedOffset(lag), movedAt(lag), secondsAt(capture.end));
+  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(lag, null);
 }
 
 /**
@@ -156,15 +144,13 @@ function stateOfGroup(cluster: Cluster, committedOffsets: NonEmpty<CommittedOffs
 
 function progressOf(committedOffsets: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
   const moved = committedOffsets.filter(({ committed }) => committed.first?.value !== committed.value);
-  const writtenAt = (committedOffset: CommittedOffset) =>
-    committedOffset.log?.highWatermark.roseAboveAt((committedOffset.committed.value ?? 0) - 1) ?? 0;
+  const writtenAt = ({ log, committed }: CommittedOffset) => log?.highWatermark.roseAboveAt((committed.value ?? 0) - 1) ?? 0;
   return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
-/** The stall of an offset that did not move again before the capture ended. */
+/** The stall of an offset that did not move again before the capture ended, and that passes {@link mayStillBeStalled}. */
 function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
   const { group, owner } = consumer;
-  if (!mayStillBeStalled(cluster, committedOffset)) return null;
   if (owner === null && committedOffset.commits <= MIN_INTERVALS && !group.mayRead(committedOffset.topic)) return null;
 
   const offset = firstUncommittedOffset(committedOffset);

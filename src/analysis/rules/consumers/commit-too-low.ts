@@ -1,29 +1,18 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { fullNames } from './shared/wording.ts';
 
-/** With only one or two signs, the last record may just have taken long to process. */
+/** A sign is a reread, or a low commit that was not corrected soon. With only one or two, the last record may just have taken long to process. */
 const MIN_SIGNS = 3;
 /** The default of `auto.commit.interval.ms`. Within this time, the next commit may still correct the offset. */
 const COMMIT_SECONDS = 5;
-
-interface LowCommits {
-  readonly lags: readonly CommittedOffset[];
-  readonly example: CommittedOffset;
-  readonly committer: Origin;
-  readonly rereads: number;
-  /** The number of rereads, plus the low commits that were not corrected soon. */
-  readonly signs: number;
-}
 
 export const commitTooLow: Rule = {
   code: 'commit-too-low',
@@ -38,26 +27,45 @@ export const commitTooLow: Rule = {
       'If it does, commit that offset plus one.',
   },
   *find(cluster) {
-    for (const [group, lags] of offsetsByGroup(cluster)) {
+    for (const lags of offsetsByGroup(cluster).values()) {
       const moved = lags.filter((lag) => lag.commits > 1 && lag.log?.highWatermark.seen);
       for (const ofTopic of indexed(moved, ({ topic }) => topic).values()) {
-        const found = detect(cluster, ofTopic);
-        if (found !== null) yield describe(group, found);
+        const finding = lowCommitsAmong(cluster, ofTopic);
+        if (finding !== null) yield finding;
       }
     }
   },
 };
 
 /** `all` are a group's offsets in one topic. */
-function detect(cluster: Cluster, all: readonly CommittedOffset[]): LowCommits | null {
+function lowCommitsAmong(cluster: Cluster, all: readonly CommittedOffset[]): Finding | null {
   const short = all.filter((lag) => endsOneShort(lag));
   // In a topic with transactions the last offset is a marker, so a commit that is one short is normal.
   if (short.length === 0 || all.some((lag) => lag.log?.skipped || everCaughtUp(lag))) return null;
   const lags = short.filter((lag) => hasFetchedLast(cluster, lag));
-  const [example] = lags;
+  const [example, ...others] = lags;
   const rereads = sumOf(lags, (lag) => countRereads(cluster, lag));
   const signs = rereads + sumOf(lags, (lag) => countLastingCommits(cluster, lag));
-  return example?.committer && signs >= MIN_SIGNS ? { lags, example, committer: example.committer, rereads, signs } : null;
+  if (!example?.committer || signs < MIN_SIGNS) return null;
+
+  const { group, topic, partition, committed, committer } = example;
+  const offset = committed.value ?? 0;
+  return findingFrom([committer], {
+    title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
+    text: [
+      message`${fullNames([{ origin: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
+      others.length > 0 && message`the same happened in ${say.partitions(others.map((lag) => lag.partition))}`,
+      rereads > 0 && message`${say.counted(rereads, 'connection')} of the client began by fetching the last record`,
+      message`the client probably commits one too low, sending the last processed offset instead of the next one`,
+    ],
+    about: { groups: [group], topics: [topic] },
+    count: signs,
+    first: instantAt(committed.first?.time ?? 0),
+    proof: committer.first,
+    resource: group,
+    evidence: { view: 'traffic', rows: 'lag', resource: group },
+    subjects: [group],
+  });
 }
 
 /** Whether a commit ever reached the high watermark. The first value is ignored: it may predate the bug, or any record. */
@@ -101,29 +109,4 @@ function countRereads(cluster: Cluster, lag: CommittedOffset): number {
   return positionsOfGroup(cluster, lag).filter(
     ({ firstOffset, origin }) => firstOffset === committed.value && secondsAt(origin.last) < secondsAt(committer?.first),
   ).length;
-}
-
-function describe(group: Group, { lags, example, committer, rereads, signs }: LowCommits): Finding {
-  const { partition } = example;
-  const offset = example.committed.value ?? 0;
-  const who = fullNames([{ origin: committer, group }]);
-  const others = lags.filter((lag) => lag !== example).map((lag) => lag.partition);
-  return {
-    title: message`${say.group(group)} commits the last read offset of ${say.topic(partition.topic)}, not the next`,
-    text: [
-      message`${who} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
-      others.length > 0 && message`the same happened in ${say.partitions(others)}`,
-      rereads > 0 && message`${say.counted(rereads, 'connection')} of the client began by fetching the last record`,
-      message`the client probably commits one too low, sending the last processed offset instead of the next one`,
-    ],
-    about: { clients: [committer.client], groups: [group], topics: [partition.topic] },
-    count: signs,
-    first: instantAt(example.committed.first?.time ?? 0),
-    last: committer.last,
-    proof: committer.first,
-    ...sentBy(committer),
-    ...aboutResource(group),
-    evidence: { view: 'traffic', rows: 'lag', resource: group },
-    subjects: [group],
-  };
 }

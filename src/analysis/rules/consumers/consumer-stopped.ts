@@ -14,7 +14,6 @@ import { type CommitStall, stallsOf } from '../../inference/consumers/commit-sta
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
 import { wouldShow, wouldShowResponse } from '../../inference/coverage.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
 import { elapsed } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -23,6 +22,7 @@ import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
+import { fetchObstacles } from './shared/causes.ts';
 import { countedPartitions } from './shared/wording.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
@@ -52,12 +52,7 @@ export const consumerStopped: Rule = {
     'assignment-mismatch',
     'rebalance-slow',
     'clients-fenced',
-    'change-broke-requests',
-    'throttled',
-    'right-missing',
-    'broker-stopped',
-    'broker-unresponsive',
-    ...networkCauses,
+    ...fetchObstacles,
   ],
   *find(cluster) {
     const stalls = [...stallsOf(cluster)]

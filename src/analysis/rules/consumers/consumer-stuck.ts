@@ -7,7 +7,7 @@ import { memberships } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { Harm } from '../../findings/harm.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { readerKey } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, positionsOfReader } from '../../inference/consumers/readers.ts';
@@ -141,7 +141,7 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
 
   const isStuckAt = message`${isPast ? 'was' : 'is'} stuck at offset ${offset}`;
   const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
-  return {
+  return findingFrom([origin], {
     title: message`${shortName(consumer)} ${isStuckAt} of ${say.topic(topic)}`,
     text: [
       message`${fullNames([consumer])} ${isStuckAt} in ${say.partitions([partition])}`,
@@ -153,11 +153,10 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
     about,
     count,
     ...spanOf(same),
-    ...sentBy(origin),
-    ...aboutResource(topic),
+    resource: topic,
     // Each restart may have another client id.
     evidence: { view: 'lines', apis: [FETCH], ...(isRestart ? { resource: topic } : { clients: about.clients }) },
     harm: harmOf(stuck),
     subjects: [origin.client, ...about.groups],
-  };
+  });
 }

@@ -12,10 +12,7 @@ const MIN_SPINS = 100;
 const MOMENT_MILLIS = 5000;
 
 /** The empty responses of one connection, and the settings of its latest Fetch. */
-interface Loop extends OccurrenceCount, FetchRound {
-  /** The name of the config that sets `maxWaitMs` in the client's library. */
-  readonly waitKey: string;
-}
+type Loop = OccurrenceCount & FetchRound & Pick<Fetcher, 'isLibrdkafka'>;
 
 export const fetchBusyLoop: Rule = {
   code: 'fetch-busy-loop',
@@ -27,7 +24,7 @@ export const fetchBusyLoop: Rule = {
   },
   *find(cluster) {
     const loops = cluster.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
-    const keyOf = ({ origin, minBytes, maxWaitMs, waitKey }: Loop) => [clusterIdOf(cluster, origin.server), minBytes, maxWaitMs, waitKey];
+    const keyOf = (loop: Loop) => [clusterIdOf(cluster, loop.origin.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
     for (const same of grouped(loops, keyOf)) {
       const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
       if (isLasting || faultySetting(same[0]) !== null) yield describe(same);
@@ -35,16 +32,14 @@ export const fetchBusyLoop: Rule = {
   },
 };
 
-function loopOf({ busyLoopResponses, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
-  return busyLoopResponses && busyLoopResponses.count >= Math.max(MIN_SPINS, rounds / 2)
-    ? { ...busyLoopResponses, ...latest, waitKey: waitKeyOf(isLibrdkafka) }
-    : null;
+function loopOf({ busyLoopResponses: spins, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
+  return spins && spins.count >= Math.max(MIN_SPINS, rounds / 2) ? { ...spins, ...latest, isLibrdkafka } : null;
 }
 
 /** The setting that keeps the broker from waiting for records, if there is one. */
-function faultySetting({ minBytes, maxWaitMs, waitKey }: Loop): Message | null {
+function faultySetting({ minBytes, maxWaitMs, isLibrdkafka }: Loop): Message | null {
   if (minBytes <= 0) return message`fetch.min.bytes is ${minBytes}`;
-  return maxWaitMs < BUSY_LOOP_MILLIS ? message`${plain(waitKey)} is ${maxWaitMs}` : null;
+  return maxWaitMs < BUSY_LOOP_MILLIS ? message`${plain(waitKeyOf(isLibrdkafka))} is ${maxWaitMs}` : null;
 }
 
 function describe(same: NonEmpty<Loop>): Finding {

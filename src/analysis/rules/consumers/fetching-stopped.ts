@@ -4,7 +4,7 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
@@ -84,7 +84,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
   const { topic } = position;
   const partitions = stops.map((stop) => stop.position.partition);
   const records = sumOf(stops, (stop) => stop.records);
-  return {
+  return findingFrom([position.origin], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
@@ -95,9 +95,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
     count: records,
     first: position.behind?.seen ?? null,
     last: instantAt(to),
-    ...sentBy(position.origin),
-    ...aboutResource(topic),
-    evidence: { view: 'lines', apis: [FETCH], clients: [client] },
+    resource: topic,
     subjects: [client, topic],
-  };
+  });
 }

@@ -9,12 +9,12 @@ import { countClients } from '../../findings/harm.ts';
 import { aboutResource, type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { lagsOfReader } from '../../inference/consumers/readers.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
+import { fetchObstacles } from './shared/causes.ts';
 import { shortName } from './shared/wording.ts';
 
 /**
@@ -40,8 +40,6 @@ interface TopicLag {
 interface Growth extends Rise {
   /** Records that were written during the rise. */
   readonly produced: number;
-  /** The lag has since fallen by more than half of the growth. */
-  readonly isRecovering: boolean;
 }
 
 export const lagGrowing: Rule = {
@@ -54,24 +52,13 @@ export const lagGrowing: Rule = {
     routineWhen: 'A batch job writes a burst of records, and the consumers catch up afterwards.',
     action: 'Speed up the processing, or add consumers up to one for each partition. Do so before retention deletes unread records.',
   },
-  causedBy: [
-    'consumer-stuck',
-    'transaction-open',
-    'group-unsettled',
-    'change-broke-requests',
-    'throttled',
-    'right-missing',
-    'broker-stopped',
-    'broker-unresponsive',
-    ...networkCauses,
-    'consumer-stopped',
-    'partition-hot',
-  ],
+  causedBy: ['consumer-stuck', 'transaction-open', 'group-unsettled', ...fetchObstacles, 'consumer-stopped', 'partition-hot'],
   *find(cluster) {
-    for (const topicLag of topicLags(cluster)) {
-      const growth = detectGrowth(topicLag);
-      if (growth !== null) yield describe(topicLag, growth);
-    }
+    for (const measure of [byCommits, byFetches])
+      for (const topicLag of measure(cluster)) {
+        const growth = detectGrowth(topicLag);
+        if (growth !== null) yield describe(topicLag, growth);
+      }
   },
 };
 
@@ -79,18 +66,13 @@ function detectGrowth({ partitions }: TopicLag): Growth | null {
   const points = summed(partitions.map(({ lag }) => lag));
   const rise = riseOf(points);
   if (rise === null) return null;
-  const { from, peak, latest } = rise;
+  const { from, peak } = rise;
   const seconds = peak.time - from.time;
   const produced = sumOf(partitions, ({ log }) => endAt(log, peak.time) - endAt(log, from.time));
   const pollSeconds = seconds / points.filter(({ time }) => time > from.time && time <= peak.time).length;
   const jitterRecords = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds) * (produced / seconds);
   const isGrowing = produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterRecords);
-  return isGrowing ? { ...rise, produced, isRecovering: latest.value < (from.value + peak.value) / 2 } : null;
-}
-
-function* topicLags(cluster: Cluster): Generator<TopicLag> {
-  yield* byCommits(cluster);
-  yield* byFetches(cluster);
+  return isGrowing ? { ...rise, produced } : null;
 }
 
 function endAt(log: PartitionLog | undefined, time: number): number {
@@ -132,10 +114,7 @@ function* byFetches(cluster: Cluster): Generator<TopicLag> {
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfReader(cluster, position).some(({ commits }) => commits > 0))) continue;
     const newest = new Map(same.map((position) => [position.partition, position]));
-    const partitions = [...newest.values()].map(({ partition, behind }) => ({
-      log: partition.log,
-      lag: behind?.points() ?? [],
-    }));
+    const partitions = [...newest.values()].map(({ partition, behind }) => ({ log: partition.log, lag: behind?.points() ?? [] }));
     yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
   }
 }
@@ -156,7 +135,8 @@ function dominantPartition({ partitions }: TopicLag, { from, peak }: Growth): Pa
 function describe(topicLag: TopicLag, growth: Growth): Finding {
   const { origins, topic, group } = topicLag;
   const [origin] = origins;
-  const { from, peak, end, latest, produced, isRecovering } = growth;
+  const { from, peak, end, latest, produced } = growth;
+  const isRecovering = latest.value < (from.value + peak.value) / 2;
   const groups = group === null ? [] : [group];
   const clients = origins.map(({ client }) => client);
   const dominant = dominantPartition(topicLag, growth);

@@ -74,19 +74,17 @@ function describe(jumps: NonEmpty<Jump>): Finding {
   // Offsets also count transaction markers and compacted records, so the sentence says "up to".
   const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
   const effect = message`${fullNames(jumps)} ${did} in ${where}`;
-  return findingFrom(
-    jumps.map((each) => each.origin),
-    {
-      title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
-      text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
-      about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
-      ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
-      resource: topic,
-      evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
-      harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
-      subjects: [topic.likely],
-    },
-  );
+  const origins = jumps.map((each) => each.origin);
+  return findingFrom(origins, {
+    title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
+    text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
+    about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
+    ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
+    resource: topic,
+    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
+    harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
+    subjects: [topic.likely],
+  });
 }
 
 function reasons(jumps: NonEmpty<Jump>): Sentences {

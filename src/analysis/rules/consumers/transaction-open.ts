@@ -51,22 +51,18 @@ export const transactionOpen: Rule = {
   },
 };
 
-const writersIndex = derived((cluster) => {
-  const all = writersOf(cluster);
-  return {
-    byPartition: indexed(all, (writer) => writer.partition),
-    byNumberAndServer: indexed(all, ({ partition, origin }) => `${partition.index} ${origin.server}`),
-    byId: indexed(all, ({ transactionalId }) => transactionalId),
-  };
-});
+const writersByNumberAndServer = derived((cluster) =>
+  indexed(writersOf(cluster), ({ partition, origin }) => `${partition.index} ${origin.server}`),
+);
+const writersByPartition = derived((cluster) => indexed(writersOf(cluster), ({ partition }) => partition));
+const writersById = derived((cluster) => indexed(writersOf(cluster), ({ transactionalId }) => transactionalId));
 
 function* blockedIn(cluster: Cluster): Generator<Blocked> {
   for (const position of positionsOf(cluster)) {
     const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
     if (!wait) continue;
-    const { byPartition, byId } = writersIndex(cluster);
     const owner = writerAt(cluster, position, wait.offset);
-    const suspects = (owner ? byId.get(owner.transactionalId) : byPartition.get(position.partition)) ?? [];
+    const suspects = (owner ? writersById(cluster).get(owner.transactionalId) : writersByPartition(cluster).get(position.partition)) ?? [];
     // The end of the transaction may be visible only on another connection.
     const stable = position.partition.log?.lastStableOffset ?? 0;
     const isOver = wait.isOver || stable > wait.offset;
@@ -75,14 +71,10 @@ function* blockedIn(cluster: Cluster): Generator<Blocked> {
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
-function writerAt(cluster: Cluster, position: FetchPosition, offset: number): Writer | undefined {
-  const { byPartition, byNumberAndServer } = writersIndex(cluster);
-  const { partition } = position;
+function writerAt(cluster: Cluster, { partition, origin }: FetchPosition, offset: number): Writer | undefined {
   const beganThere = ({ starts }: Writer) => starts.includes(offset);
-  const certain = byPartition.get(partition)?.find(beganThere);
-  if (certain !== undefined) return certain;
-  const alike = byNumberAndServer.get(`${partition.index} ${position.origin.server}`)?.filter(beganThere) ?? [];
-  return guessByTopic(partition.topic, alike);
+  const alike = writersByNumberAndServer(cluster).get(`${partition.index} ${origin.server}`) ?? [];
+  return writersByPartition(cluster).get(partition)?.find(beganThere) ?? guessByTopic(partition.topic, alike.filter(beganThere));
 }
 
 /** Null if the writers seem to have stopped, but the capture would not show their requests. */

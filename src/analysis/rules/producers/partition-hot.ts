@@ -1,12 +1,10 @@
-import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import { type Flow, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics.ts';
-import { aboutResource, atServers, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
+import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import type { Origin } from '../../model/clients.ts';
-import type { Cluster } from '../../model/cluster.ts';
 
 const MIN_RECORDS = 200;
 /** A hot partition receives at least this multiple of the records of the second busiest. */
@@ -26,52 +24,34 @@ export const partitionHot: Rule = {
     action: 'Look for a dominant key or a fixed partition in the producer. Adding partitions does not spread the records of one key.',
   },
   *find(cluster) {
-    for (const hot of detectHotPartitions(cluster)) yield describe(hot);
+    const all = [...logsOf(cluster).values()];
+    const busy = new Set(all.filter((log) => written(log) >= MIN_RECORDS).map(({ topic }) => topic));
+    if (busy.size === 0) return;
+    const servers = unique(all, ({ server }) => server);
+    const captured = new Set(atServers(cluster, servers).brokers);
+    const candidates = all.filter(({ topic }) => busy.has(topic));
+    for (const logs of indexed(candidates, ({ topic }) => topic).values()) {
+      const finding = hotPartitionAmong(logs, captured);
+      if (finding !== null) yield finding;
+    }
   },
 };
 
-interface HotPartition {
-  readonly partition: Partition;
-  readonly records: number;
-  /** The records of the whole topic. */
-  readonly totalRecords: number;
-  /** The partitions whose traffic the capture would show. */
-  readonly seenPartitions: number;
-  readonly flows: readonly Flow[];
-  /** A request that wrote to the partition. */
-  readonly producer: Origin;
-  readonly mayBeSticky: boolean;
-}
+/** `logs` are those of one topic, and `captured` are the brokers whose traffic the capture shows. */
+function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<Broker>): Finding | null {
+  const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
+  const { producer, partition, topic } = hot;
+  const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
+  if (producer === null || flows.length === 0 || !isHot(hot, others)) return null;
+  const [records, totalRecords] = [written(hot), sumOf(logs, written)];
+  const bytes = (records * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
+  const mayBeSticky = !isWrittenAlongside(hot, others);
+  if (mayBeSticky && bytes <= STICKY_BYTES) return null;
+  const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
+  const seenPartitions = Math.max(used, countLedBy(topic, captured));
+  const span = spanOf(flows.flatMap(({ first, origin }) => [first, origin.last]));
+  if (seenPartitions < 2 || !(elapsed(span.first, span.last) >= MIN_SECONDS * 1000)) return null;
 
-function* detectHotPartitions(cluster: Cluster): Generator<HotPartition> {
-  const all = [...logsOf(cluster).values()];
-  const busy = new Set(all.filter((log) => written(log) >= MIN_RECORDS).map(({ topic }) => topic));
-  if (busy.size === 0) return;
-  const captured = new Set(
-    atServers(
-      cluster,
-      unique(all, ({ server }) => server),
-    ).brokers,
-  );
-  const candidates = all.filter(({ topic }) => busy.has(topic));
-  for (const [topic, logs] of indexed(candidates, (log) => log.topic)) {
-    const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
-    const { producer, partition } = hot;
-    const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
-    if (producer === null || flows.length === 0 || !isHot(hot, others)) continue;
-    const bytes = (written(hot) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
-    const mayBeSticky = !isWrittenAlongside(hot, others);
-    if (mayBeSticky && bytes <= STICKY_BYTES) continue;
-    const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
-    const seenPartitions = Math.max(used, countLedBy(topic, captured));
-    const { first, last } = spanOfFlows(flows);
-    if (seenPartitions < 2 || !(elapsed(first, last) >= MIN_SECONDS * 1000)) continue;
-    yield { partition, records: written(hot), totalRecords: sumOf(logs, written), seenPartitions, flows, producer, mayBeSticky };
-  }
-}
-
-function describe({ partition, records, totalRecords, seenPartitions, flows, producer, mayBeSticky }: HotPartition): Finding {
-  const { topic } = partition;
   // A producer that sent more records than all other partitions received must have written to the hot one.
   const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ origin }) => origin);
   const [origin = producer] = certain;
@@ -81,7 +61,7 @@ function describe({ partition, records, totalRecords, seenPartitions, flows, pro
       ? message`the topic's ${seenPartitions} partitions`
       : message`the ${seenPartitions} partitions in the capture`;
   const name = say.partitions([partition]);
-  return {
+  return findingFrom([origin.client === producer.client ? producer : origin], {
     title: message`${name} received ${Math.floor((100 * records) / totalRecords)} % of the records`,
     text: [
       message`${name} took ${say.number(records)} of the ${say.counted(totalRecords, 'record')} written to ${among}`,
@@ -91,16 +71,11 @@ function describe({ partition, records, totalRecords, seenPartitions, flows, pro
     ],
     about: { topics: [topic], clients },
     count: records,
-    ...spanOfFlows(flows),
-    ...sentBy(origin.client === producer.client ? producer : origin),
-    ...aboutResource(topic),
+    ...span,
+    resource: topic,
     evidence: { view: 'traffic', rows: 'partition', resource: topic },
     subjects: [partition],
-  };
-}
-
-function spanOfFlows(flows: readonly Flow[]) {
-  return spanOf(flows.flatMap(({ first, origin }) => [first, origin.last]));
+  });
 }
 
 function written({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
