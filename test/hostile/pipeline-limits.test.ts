@@ -4,7 +4,8 @@ import { type DissectSettings, summary } from '../../src/index.ts';
 import * as limits from '../../src/limits.ts';
 import { changed, heartbeat, range } from '../analysis/group-lab.ts';
 import { apiVersions, frame, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
-import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
+import { shareAcknowledge } from '../analysis/share-lab.ts';
+import { batch, commit, fetch, idOf, produce, topicNames, topicsOf } from '../analysis/traffic-lab.ts';
 import { describe, described, request, response } from '../helpers/kafka-script.ts';
 import { type Link, type LongCapture, longCapture } from '../helpers/long-capture.ts';
 import { ethernet, Flag, ipv4, pcapFile, tcp } from '../helpers/packets.ts';
@@ -265,6 +266,13 @@ const ofSummary: Excesses = {
         commit(0, 'billing', Object.fromEntries(Object.keys(places).map((place) => [place, { committedOffset: 1 }]))),
       ),
     /committed offsets/,
+  ],
+  MAX_SHARE_ENTRIES: [
+    (limit) =>
+      partitions(limit, (places) =>
+        changed(shareAcknowledge(0), { memberId: 'm', shareSessionEpoch: 1, topics: topicsOf(places, { acknowledgementBatches: [] }) }),
+      ),
+    /of share groups/,
   ],
   MAX_FETCH_POSITIONS: [(limit) => partitions(limit, (places) => fetch(0, places, {})), /fetch offsets of further/],
   MAX_PRODUCERS: [

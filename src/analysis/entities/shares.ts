@@ -1,6 +1,7 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
 import type { Client } from '../model/clients.ts';
-import type { Cluster } from '../model/cluster.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { SharePartition as StoredPartition } from '../model/share-partitions.ts';
 import type { DeliveryCounts, ShareEvent, ShareDelivery as StoredDelivery, ShareOffset as StoredOffset } from '../model/shares.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type InPartition, inPartition } from './topics.ts';
@@ -14,7 +15,9 @@ export type ShareDelivery = InShareGroup<StoredDelivery> & { readonly client: Cl
 /** The start offset and the lag of a share group in one partition, as the broker first and last reported them. */
 export type ShareOffset = InShareGroup<StoredOffset>;
 
-export function inShareGroup<Event extends ShareEvent>(cluster: Cluster, event: Event): InShareGroup<Event> {
+export type SharePartition = InShareGroup<StoredPartition>;
+
+function inShareGroup<Event extends ShareEvent>(cluster: Cluster, event: Event): InShareGroup<Event> {
   return { ...inPartition(cluster, event), group: groupAt(cluster, event.group, event.origin.server) };
 }
 
@@ -44,3 +47,8 @@ export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts 
     highestDeliveryCount: maxOf(all, (each) => each.highestDeliveryCount),
   };
 }
+
+/** The partitions of share groups, with the records that are in flight. */
+export const sharePartitionsOf = derived((cluster): SharePartition[] =>
+  Array.from(cluster.sharePartitions.all(), (partition) => inShareGroup(cluster, partition)),
+);

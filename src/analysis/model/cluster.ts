@@ -36,6 +36,7 @@ import { takeReplaced } from './replaced.ts';
 import { Requests } from './requests.ts';
 import { ServerDirectory } from './server.ts';
 import { Servers } from './servers.ts';
+import { SharePartitions } from './share-partitions.ts';
 import { Shares } from './shares.ts';
 import { Topics } from './topics.ts';
 import { Traffic } from './traffic.ts';
@@ -70,6 +71,7 @@ export class Cluster {
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly offsets = new Offsets(this.limits, this.brokers, this.traffic.resolution);
   readonly shares = new Shares(this.limits, this.brokers);
+  readonly sharePartitions = new SharePartitions(this.limits, this.brokers);
   readonly groups = new Groups(this.limits, this.brokers, this.topics);
   readonly groupStarts = new GroupStarts(this.limits, this.brokers);
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);

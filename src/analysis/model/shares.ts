@@ -1,4 +1,4 @@
-import { MAX_SHARE_PARTITIONS } from '../../limits.ts';
+import { MAX_SHARE_ENTRIES } from '../../limits.ts';
 import { type ShareTransfer, sizeOf } from '../../protocol/decode/shares.ts';
 import type { Origin } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -52,8 +52,8 @@ export interface ShareOffset extends ShareEvent {
 
 /** The deliveries of share groups (KIP-932), and their progress as brokers report it. */
 export class Shares extends PerClusterStore {
-  readonly deliveries = this.perCluster<string, ShareDelivery>('deliveries of share groups', MAX_SHARE_PARTITIONS);
-  readonly offsets = this.perCluster<string, ShareOffset>('offsets of share groups', MAX_SHARE_PARTITIONS);
+  readonly deliveries = this.perCluster<string, ShareDelivery>('deliveries of share groups', MAX_SHARE_ENTRIES);
+  readonly offsets = this.perCluster<string, ShareOffset>('offsets of share groups', MAX_SHARE_ENTRIES);
 
   transferred(event: ShareEvent, { acknowledged, acknowledgeError, acquired }: ShareTransfer): void {
     const { origin } = event;

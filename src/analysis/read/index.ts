@@ -27,6 +27,7 @@ import type { Reader } from './reader.ts';
 import { replication } from './replication.ts';
 import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
+import { sharePartitions } from './share-partitions.ts';
 import { shareDeliveries } from './shares.ts';
 import { transactions } from './transactions.ts';
 
@@ -53,6 +54,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   fetches,
   commits,
   shareDeliveries,
+  sharePartitions,
   groupMembers,
   transactions,
   exclusiveIds,

@@ -47,10 +47,12 @@ import { beganAtEnd } from './consumers/began-at-end.ts';
 import { commitTooLow } from './consumers/commit-too-low.ts';
 import { consumerStopped } from './consumers/consumer-stopped.ts';
 import { consumerStuck } from './consumers/consumer-stuck.ts';
+import { deliveryLimitReached } from './consumers/delivery-limit-reached.ts';
 import { fetchBusyLoop } from './consumers/fetch-busy-loop.ts';
 import { fetchSessionsLost } from './consumers/fetch-sessions-lost.ts';
 import { fetchingStopped } from './consumers/fetching-stopped.ts';
 import { lagGrowing } from './consumers/lag-growing.ts';
+import { lockExpired } from './consumers/lock-expired.ts';
 import { recordsPassedOver } from './consumers/records-passed-over.ts';
 import { transactionOpen } from './consumers/transaction-open.ts';
 import { assignmentEmpty } from './groups/assignment-empty.ts';
@@ -131,6 +133,8 @@ export const rules: readonly Rule[] = [
   configStorm,
   // Consumers and producers
   recordsPassedOver,
+  deliveryLimitReached,
+  lockExpired,
   consumerStuck,
   transactionOpen,
   consumerStopped,

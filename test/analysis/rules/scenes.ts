@@ -5,6 +5,7 @@ import { errorScenes } from './error-scenes.ts';
 import { groupScenes } from './group-scenes.ts';
 import { networkScenes } from './network-scenes.ts';
 import { producerScenes } from './producer-scenes.ts';
+import { shareScenes } from './share-scenes.ts';
 import { trafficScenes } from './traffic-scenes.ts';
 import { transactionScenes } from './transaction-scenes.ts';
 
@@ -16,6 +17,7 @@ export const scenes = [
   ...configScenes,
   ...groupScenes,
   ...trafficScenes,
+  ...shareScenes,
   ...producerScenes,
   ...transactionScenes,
 ];

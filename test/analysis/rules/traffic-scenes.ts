@@ -106,7 +106,7 @@ export const trafficScenes: readonly Scene[] = [
     about: 'a member goes to the end, and does not just ask for it',
     trigger: [consumerConnection(join(0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 50, 0, 50))],
     script:
-      'notice: Group "billing" skipped the existing records of topic "orders" | Client "reader" of group "billing" had no committed offset in partition 0 of topic "orders". Reading began at the end of the log (auto.offset.reset), so the earlier records were skipped.',
+      'notice: Group "billing" skipped the existing records of topic "orders" | Client "reader" of group "billing" had no committed offset in partition 0 of topic "orders". Reading began at the end of the log, as it does with auto.offset.reset=latest, so the earlier records were skipped.',
     nearMiss: [consumerConnection(join(0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 0, 50, 50), reads(4, 50, 0, 50))],
   },
   {

@@ -1,40 +1,56 @@
-import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import { type GroupStart, groupStartsOf } from '../../entities/positions.ts';
+import { type FetchPosition, type GroupStart, groupStartsOf } from '../../entities/positions.ts';
+import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
-import { isAfter, spanOf } from '../../instants.ts';
+import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { secondsOf } from '../../model/series.ts';
+import { groupConfigAt, shareApis } from './shared/share-groups.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
+
+const RESET_KEY = 'share.auto.offset.reset';
+/** A broker that has records for a new share group delivers them within this time, though its first response may be empty. */
+const SHARE_START_MILLIS = 2000;
+/** A new group's first member begins to fetch within a few heartbeats. After that, other members may have been there first. */
+const FIRST_FETCH_MILLIS = 20_000;
 
 export const beganAtEnd: Rule = {
   code: 'began-at-end',
   docs: {
     title: 'Consumer began at the end of the log',
-    what: "A consumer's group had no committed offset, so the consumer began at the end of the log. It does not read the earlier records.",
+    what: "A consumer's group had no committed offset, or a share group was new, so reading began at the end of the log. The earlier records are not read.",
     routineWhen: 'The application wants only new records.',
     action:
       'If the group needs the older records and can process the newer ones twice, stop it. ' +
-      'Then reset its offsets with kafka-consumer-groups (--dry-run first). For the future, set auto.offset.reset=earliest.',
+      'Then reset its offsets with kafka-consumer-groups or kafka-share-groups (--dry-run first). ' +
+      'For the future, set auto.offset.reset=earliest, or the group config share.auto.offset.reset of a share group.',
   },
   *find(cluster) {
     const all = groupStartsOf(cluster).filter((start) => skipsRecords(cluster, start));
     const keyOf = (start: GroupStart) => [start.group ?? start.origin.client.serial, start.topic];
     for (const starts of grouped(all, keyOf)) yield describe(starts);
+    const shareStarts = sharePartitionsOf(cluster).flatMap((share) => shareStartAtEnd(cluster, share) ?? []);
+    for (const starts of grouped(shareStarts, ({ group, topic }) => [group, topic])) yield describeShareGroup(starts);
   },
 };
 
 /**
  * Whether the consumer skipped existing records. `endOffsets` and `currentLag` also ask for the end offset, without seeking to it, so only
- * the first Fetch shows where the consumer began.
+ * its fetches show where the consumer began, and whether it went back later.
  */
 function skipsRecords(cluster: Cluster, start: GroupStart): boolean {
   const { origin, partition, end } = start;
   if (end === null || end <= (partition.log?.logStartOffset ?? 0)) return false;
-  const position = positionsOfReader(cluster, start).find((each) => isAfter(each.origin.first, origin.first));
-  return position !== undefined && position.firstOffset >= end;
+  const positions = positionsOfReader(cluster, start).filter((each) => isAfter(each.origin.first, origin.first));
+  return (positions[0]?.firstOffset ?? -1) >= end && !positions.some((position) => hasReadBelow(position, end));
+}
+
+function hasReadBelow({ firstOffset, offset, furthest, reread, longestReread }: FetchPosition, end: number): boolean {
+  return [firstOffset, offset, furthest - 1, reread?.offset, longestReread?.offset].some((each = -1) => each >= 0 && each < end);
 }
 
 function describe(starts: NonEmpty<GroupStart>): Finding {
@@ -47,11 +63,67 @@ function describe(starts: NonEmpty<GroupStart>): Finding {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
     text: [
       message`${fullNames(starts)} had no committed offset in ${say.partitions(partitions)}`,
-      message`reading began at the end of the log (auto.offset.reset), so the earlier records were skipped`,
+      message`reading began at the end of the log, as it does with auto.offset.reset=latest, so the earlier records were skipped`,
     ],
     about,
     ...spanOf(origins.map(({ last }) => last)),
     resource: topic,
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: about.clients },
+  });
+}
+
+/** A new share group that began at the end of a partition. `origin` is its first ShareFetch. */
+interface ShareStart extends Pick<SharePartition, 'origin' | 'group' | 'topic' | 'partition'> {
+  readonly offset: number;
+  /** Otherwise `offset` is only the last known end, or the first offset that a captured member got. */
+  readonly isExact: boolean;
+  /** The capture shows that the log had records below that offset. */
+  readonly hadRecords: boolean;
+  /** The group's `share.auto.offset.reset` is known to be `latest`. */
+  readonly isLatest: boolean;
+  /** The capture has the share coordinator's state, so no member that it lacks can have got the earlier records. */
+  readonly isCertain: boolean;
+}
+
+/** The broker decides where a share group begins. Its first fetches look the same as those of an old group that has caught up. */
+function shareStartAtEnd(cluster: Cluster, share: SharePartition): ShareStart | null {
+  const { group, topic, partition, firstFetch, lowest, isNew } = share;
+  if (firstFetch === null) return null;
+  const { origin, session } = firstFetch;
+  const sinceCreation = elapsed(cluster.sharePartitions.creations.get(origin.server, group.id)?.first ?? null, origin.first);
+  if (!isNew && !(sinceCreation >= 0 && sinceCreation < FIRST_FETCH_MILLIS)) return null;
+  const reset = groupConfigAt(cluster, share, RESET_KEY, origin.first);
+  if (reset !== null && reset !== 'latest') return null;
+  const { log } = partition;
+  const end = log?.highWatermark.at(secondsOf(origin.first)) ?? null;
+  const offset = lowest?.offset ?? end ?? 0;
+  if ((end ?? offset) <= (log?.logStartOffset ?? 0) || offset < (end ?? 0)) return null;
+  const hadRecords = (log?.logStartOffset ?? log?.highWatermark.first?.value ?? offset) < offset;
+  const hasWaited = elapsed(origin.last, (lowest?.origin ?? session.latest).first) >= SHARE_START_MILLIS;
+  if (reset === null && !hasWaited && !(hadRecords && lowest !== null)) return null;
+  const isExact = lowest !== null && (isNew || offset === end);
+  return { origin, group, topic, partition, offset, isExact, hadRecords, isLatest: reset !== null, isCertain: isNew };
+}
+
+function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
+  const [{ group, topic }] = starts;
+  const origins = starts.map(({ origin }) => origin);
+  const hasOneOffset = starts.every(({ offset, isExact }) => isExact && offset === starts[0].offset);
+  const where = hasOneOffset ? message`offset ${starts[0].offset}, the end of the log` : message`the end of the log`;
+  const skipped = sumOf(starts, ({ offset, partition }) => offset - (partition.log?.logStartOffset ?? 0));
+  const [isLatest, hadRecords] = [starts.every((each) => each.isLatest), starts.some((each) => each.hadRecords)];
+  const probably = isLatest || starts.every(({ isCertain }) => isCertain) ? message`` : message`probably `;
+  return findingFrom(origins, {
+    title: message`share ${say.group(group)} ${probably}${hadRecords ? 'skipped the existing records' : 'began at the end'} of ${say.topic(topic)}`,
+    text: [
+      message`share ${say.group(group)} was new in ${say.partitions(starts.map(({ partition }) => partition))}`,
+      message`it ${probably}began at ${where}, and so skipped up to ${say.counted(skipped, 'earlier record')}`,
+      isLatest
+        ? message`its ${say.configKey(RESET_KEY)} is latest`
+        : message`the capture lacks its ${say.configKey(RESET_KEY)}, whose default is latest`,
+    ],
+    about: { groups: [group], topics: [topic], configKeys: [RESET_KEY] },
+    resource: topic,
+    evidence: { view: 'lines', apis: shareApis, resource: group },
   });
 }

@@ -1,0 +1,204 @@
+import { MAX_SHARE_ENTRIES } from '../../limits.ts';
+import { type AcknowledgedRange, type AcquiredRange, type OffsetRange, type ShareTransfer, sizeOf } from '../../protocol/decode/shares.ts';
+import type { Client, Origin } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
+import { secondsOf } from './series.ts';
+import { type ShareEvent, shareKey } from './shares.ts';
+
+const INVALID_RECORD_STATE = 121;
+/** A lock begins when the broker acquires the records, which is at most this long before the end of its response. */
+const RESPONSE_SECONDS = 1;
+/** The lowest value of `share.delivery.count.limit` (`ShareGroupConfig.java`). */
+export const MIN_DELIVERY_LIMIT = 2;
+
+/** A member's share session with one broker (KIP-932). */
+export interface ShareSession {
+  readonly memberId: string | null;
+  latest: Origin;
+  /**
+   * When the session ended, which releases its records, or when the capture began to miss its requests. In seconds since 1970; infinite
+   * until then.
+   */
+  knownUntil: number;
+}
+
+/** Records that were acquired together, and that have since been neither accepted, rejected nor delivered again. */
+export interface Acquisition extends AcquiredRange {
+  readonly origin: Origin;
+  readonly session: ShareSession;
+  /** NaN if the response doesn't say, as in version 0. */
+  readonly lockMillis: number;
+  /** The earliest time at which the lock can expire, in seconds since 1970. */
+  readonly lockedUntil: number;
+  readonly state: 'acquired' | 'released' | 'expired';
+  /** The exchange that showed the state. */
+  readonly latest: Origin;
+  /** The leader told the share coordinator that the records won't be delivered again. */
+  readonly isArchived: boolean;
+}
+
+/** The locks of one client in one partition that expired. */
+export interface ExpiredLocks {
+  /** The first records whose lock expired. */
+  readonly first: Acquisition;
+  /** The latest exchange that showed an expiry. */
+  latest: Origin;
+  /** A record counts each time that its lock expires. */
+  records: number;
+  /** How many of them were then delivered again, and how many were acknowledged too late. */
+  deliveredAgain: number;
+  refused: number;
+}
+
+/** One partition of a share group. */
+export interface SharePartition extends ShareEvent {
+  /** In order of their offsets. They don't overlap. */
+  readonly acquisitions: Acquisition[];
+  expiredLocks: Map<Client, ExpiredLocks> | null;
+  /** The share coordinator had no start offset, so `share.auto.offset.reset` decided where the group began. */
+  isNew: boolean;
+  /** The first ShareFetch that the broker served, and its session. */
+  firstFetch: { readonly origin: Origin; readonly session: ShareSession } | null;
+  /** The lowest offset that was acquired, and the exchange that first acquired it. */
+  lowest: { readonly offset: number; readonly origin: Origin } | null;
+}
+
+/** Follows the records of share groups from delivery to acknowledgement, as the broker does in `SharePartition.java`. */
+export class SharePartitions extends PerClusterStore {
+  /** The join that created each group. */
+  readonly creations = this.perCluster<string, Origin>('new share groups', MAX_SHARE_ENTRIES);
+  readonly #partitions = this.perCluster<string, SharePartition>('partitions of share groups', MAX_SHARE_ENTRIES);
+  /** For partitions, acquisitions and expired locks. It refuses a partition before the map would evict one. */
+  readonly #budget = this.budget('further records in flight in share groups', MAX_SHARE_ENTRIES);
+
+  all(): Iterable<SharePartition> {
+    return this.#partitions.values();
+  }
+
+  uninitialized(event: ShareEvent): void {
+    const partition = this.#ensure(event);
+    if (partition?.lowest === null) partition.isNew = true;
+  }
+
+  transferred(event: ShareEvent, transfer: ShareTransfer, session: ShareSession, lockMillis: number): void {
+    const { origin } = event;
+    const partition = this.#ensure(event);
+    if (partition === null) return;
+    for (const range of transfer.acknowledged) {
+      this.#update(partition, range, (held) =>
+        held.session.memberId === session.memberId && held.state === 'acquired'
+          ? this.#acknowledged(partition, held, range, transfer.acknowledgeError, origin)
+          : held,
+      );
+    }
+    if (transfer.acquired !== null) partition.firstFetch ??= { origin, session };
+    const lockedUntil = Math.max(secondsOf(origin.first), secondsOf(origin.last) - RESPONSE_SECONDS) + lockMillis / 1000;
+    for (const range of transfer.acquired ?? []) {
+      if (partition.lowest === null || range.first < partition.lowest.offset) partition.lowest = { offset: range.first, origin };
+      this.#acquired(partition, {
+        ...range,
+        origin,
+        session,
+        lockMillis,
+        lockedUntil,
+        state: 'acquired',
+        latest: origin,
+        isArchived: false,
+      });
+    }
+  }
+
+  /** The leader writes this before it responds to the acknowledgement that caused it, which may be a rejection. */
+  archived(event: ShareEvent, range: AcquiredRange): void {
+    const partition = this.#partitions.get(event.origin.server, shareKey(event));
+    if (partition === undefined) return;
+    this.#update(partition, range, (held) => (held.deliveryCount === range.deliveryCount ? { ...held, isArchived: true } : held));
+  }
+
+  /** Returns what is left to follow of the records. */
+  #acknowledged(
+    partition: SharePartition,
+    held: Acquisition,
+    { type }: AcknowledgedRange,
+    error: number | null,
+    origin: Origin,
+  ): Acquisition | null {
+    if (error === INVALID_RECORD_STATE && hasExpired(held, origin)) {
+      this.#countExpired(partition, held, origin, 'refused');
+      return { ...held, state: 'expired', latest: origin };
+    }
+    if (error !== 0) return null;
+    if (type === 'renewed') return { ...held, lockedUntil: secondsOf(origin.first) + held.lockMillis / 1000 };
+    return type === 'released' && held.deliveryCount >= MIN_DELIVERY_LIMIT ? { ...held, state: 'released', latest: origin } : null;
+  }
+
+  #acquired(partition: SharePartition, acquisition: Acquisition): void {
+    const { origin, deliveryCount } = acquisition;
+    const index = this.#update(partition, acquisition, (held) => {
+      // A new leader delivers the records that were in flight again, but with the same delivery count.
+      const isExpiry =
+        held.state === 'expired' || (held.state === 'acquired' && deliveryCount > held.deliveryCount && hasExpired(held, origin));
+      if (isExpiry) this.#countExpired(partition, held, origin, 'deliveredAgain');
+      return null;
+    });
+    if (this.#budget.take()) partition.acquisitions.splice(index, 0, acquisition);
+  }
+
+  #countExpired(partition: SharePartition, held: Acquisition, origin: Origin, effect: 'deliveredAgain' | 'refused'): void {
+    const { client } = held.origin;
+    partition.expiredLocks ??= new Map();
+    if (!partition.expiredLocks.has(client) && !this.#budget.take()) return;
+    const locks = partition.expiredLocks.get(client) ?? { first: held, latest: origin, records: 0, deliveredAgain: 0, refused: 0 };
+    partition.expiredLocks.set(client, locks);
+    locks.latest = origin;
+    locks[effect] += sizeOf(held);
+    if (held.state === 'acquired') locks.records += sizeOf(held);
+  }
+
+  /**
+   * Replaces the parts of acquisitions that lie in a range by what `change` returns for them. Returns the index of the first acquisition
+   * that isn't below the range.
+   */
+  #update({ acquisitions }: SharePartition, range: OffsetRange, change: (held: Acquisition) => Acquisition | null): number {
+    const from = firstEndingAfter(acquisitions, range.first);
+    const parts: (Acquisition | null)[] = [];
+    let to = from;
+    for (let held = acquisitions[to]; held !== undefined && held.first < range.next; held = acquisitions[++to]) {
+      const [first, next] = [Math.max(held.first, range.first), Math.min(held.next, range.next)];
+      if (held.first < first) parts.push({ ...held, next: first });
+      parts.push(change({ ...held, first, next }));
+      if (next < held.next) parts.push({ ...held, first: next });
+    }
+    this.#budget.release(to - from);
+    acquisitions.splice(from, to - from, ...parts.filter((part): part is Acquisition => part !== null && this.#budget.take()));
+    return firstEndingAfter(acquisitions, range.first);
+  }
+
+  #ensure(event: ShareEvent): SharePartition | null {
+    const [{ server }, key] = [event.origin, shareKey(event)];
+    if (this.#partitions.get(server, key) === undefined && !this.#budget.take()) return null;
+    return this.#partitions.ensure(server, key, () => ({
+      ...event,
+      acquisitions: [],
+      expiredLocks: null,
+      isNew: false,
+      firstFetch: null,
+      lowest: null,
+    }));
+  }
+}
+
+/** Whether the lock of unacknowledged records had expired by the end of an exchange, in a session that was still open. */
+export function hasExpired({ lockedUntil, session }: Acquisition, { last }: Origin): boolean {
+  return Math.min(secondsOf(last), session.knownUntil) >= lockedUntil;
+}
+
+function firstEndingAfter(ranges: readonly OffsetRange[], offset: number): number {
+  let [low, high] = [0, ranges.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((ranges[middle] as OffsetRange).next <= offset) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,77 @@
+import { FINAL_EPOCH, type ShareRequest, shareTransfersOf } from '../../protocol/decode/shares.ts';
+import type { Origin } from '../model/clients.ts';
+import { secondsOf } from '../model/series.ts';
+import type { ShareSession } from '../model/share-partitions.ts';
+import type { Read, Reader } from './reader.ts';
+import type { Session } from './session.ts';
+
+/** `RecordState.ARCHIVED` */
+const ARCHIVED = 4;
+/** A group's first member gets epoch 1 or 2, depending on the release. Each later join and leave raises the epoch. */
+const NEW_GROUP_EPOCH = 2;
+
+/** The share session on each connection, and the epoch that its next request must have. */
+const openSessions = new WeakMap<Session, ShareSession & { nextEpoch: number }>();
+
+const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = (
+  { origin, request, response, session: connection },
+  { sharePartitions },
+) => {
+  if (!request?.groupId) return endSession(connection);
+  const { groupId: group } = request;
+  const session = sessionOf(connection, request, origin);
+  const lockMillis = response?.acquisitionLockTimeoutMs || Number.NaN;
+  for (const transfer of shareTransfersOf(request, response))
+    sharePartitions.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer, session, lockMillis);
+  if (request.shareSessionEpoch === FINAL_EPOCH || response?.errorCode !== 0) endSession(connection);
+};
+
+/** Where share groups began, and what became of the records that their members acquired. Only rules need this. */
+export const sharePartitions: Reader = {
+  ShareFetch: followRecords,
+  ShareAcknowledge: followRecords,
+  ShareGroupHeartbeat({ origin, request, response }, cluster) {
+    if (request?.memberEpoch !== 0 || response?.errorCode !== 0 || response.memberEpoch > NEW_GROUP_EPOCH) return;
+    cluster.sharePartitions.creations.ensure(origin.server, request.groupId, () => origin);
+  },
+  // A partition's leader sends the next two requests to the share coordinator, so only a capture at a broker has them.
+  ReadShareGroupState({ origin, request, response }, cluster) {
+    if (request === null) return;
+    for (const { topicId: topic, partitions } of response?.results ?? [])
+      for (const { partition, errorCode, startOffset } of partitions)
+        if (errorCode === 0 && startOffset < 0) cluster.sharePartitions.uninitialized({ origin, group: request.groupId, topic, partition });
+  },
+  WriteShareGroupState({ origin, request }, cluster) {
+    if (request === null) return;
+    for (const { topicId: topic, partitions } of request.topics) {
+      for (const { partition, startOffset, stateBatches } of partitions) {
+        const event = { origin, group: request.groupId, topic, partition };
+        // Records below the start offset are archived because retention deleted them.
+        for (const { firstOffset: first, lastOffset, deliveryState, deliveryCount } of stateBatches)
+          if (deliveryState === ARCHIVED && lastOffset >= Math.max(first, startOffset))
+            cluster.sharePartitions.archived(event, { first, next: lastOffset + 1, deliveryCount });
+      }
+    }
+  },
+  gap: (connection) => endSession(connection),
+  // The broker releases a member's records when its connection closes (`ShareSessionCache.java`).
+  closed: (_, { at }, connection) => endSession(connection, secondsOf(at)),
+};
+
+/** A request with an unexpected epoch begins a new session, or follows requests that the capture lacks. */
+function sessionOf(connection: Session, { memberId, shareSessionEpoch: epoch }: ShareRequest, origin: Origin): ShareSession {
+  const known = openSessions.get(connection);
+  if (known?.memberId !== memberId || (epoch !== known.nextEpoch && epoch !== FINAL_EPOCH)) endSession(connection);
+  const session = openSessions.get(connection) ?? { memberId, latest: origin, knownUntil: Number.POSITIVE_INFINITY, nextEpoch: 0 };
+  session.latest = origin;
+  session.nextEpoch = epoch + 1;
+  openSessions.set(connection, session);
+  return session;
+}
+
+/** Without a time, the session is known only until its latest request. */
+function endSession(connection: Session, time?: number): void {
+  const session = openSessions.get(connection);
+  if (session !== undefined) session.knownUntil = time ?? secondsOf(session.latest.first);
+  openSessions.delete(connection);
+}

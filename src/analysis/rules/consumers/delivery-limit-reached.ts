@@ -1,0 +1,103 @@
+import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { sizeOf } from '../../../protocol/decode/shares.ts';
+import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { compareTimes, elapsed } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/share-partitions.ts';
+import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
+
+const LIMIT_KEY = 'share.delivery.count.limit';
+/** `ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT` */
+const DEFAULT_LIMIT = 5;
+/** A member that keeps fetching would have got a released record again within this time. */
+const REDELIVERY_MILLIS = 2000;
+
+export const deliveryLimitReached: Rule = {
+  code: 'delivery-limit-reached',
+  docs: {
+    title: 'Records of a share group reached the delivery limit',
+    what:
+      'Records were delivered to a share group as often as share.delivery.count.limit allows, and were not accepted. ' +
+      'The broker does not deliver them to that group again, and no request fails.',
+    routineWhen: 'The application relies on the limit to discard records that it cannot process.',
+    action:
+      'Read the records at these offsets with an ordinary consumer, as long as the topic retains them. ' +
+      "Look in the application's log for why it could not process them.",
+  },
+  causedBy: ['lock-expired'],
+  *find(cluster) {
+    const all = sharePartitionsOf(cluster)
+      .flatMap((share) => share.acquisitions.flatMap((held) => atLimit(cluster, share, held) ?? []))
+      .sort((one, other) => compareTimes(one.held.origin.first, other.held.origin.first));
+    for (const same of grouped(all, ({ share, sign }) => [share.group.serial, share.topic.serial, sign === 'default']))
+      yield describe(same);
+  },
+};
+
+/** Records that the broker has given up. */
+interface Discarded {
+  readonly share: SharePartition;
+  readonly held: Acquisition;
+  /** How the last delivery ended; `acquired` if the member never acknowledged it, but its lock is not known to have expired. */
+  readonly outcome: Acquisition['state'];
+  /** What shows the limit: the group's config, the broker's request that archives the records, or only the broker's default. */
+  readonly sign: 'config' | 'archived' | 'default';
+}
+
+const deliveriesByGroup = derived((cluster) => indexed(shareDeliveriesIn(cluster), ({ group }) => group));
+
+function atLimit(cluster: Cluster, share: SharePartition, held: Acquisition): Discarded | null {
+  const { deliveryCount, isArchived, session, latest } = held;
+  const outcome = held.state === 'acquired' && hasExpired(held, session.latest) ? 'expired' : held.state;
+  if (deliveryCount < MIN_DELIVERY_LIMIT || (outcome === 'acquired' && !isArchived)) return null;
+  const limit = groupConfigAt(cluster, share, LIMIT_KEY, latest.first);
+  if (limit !== null) return deliveryCount >= Number(limit) ? { share, held, outcome, sign: 'config' } : null;
+  const isAtDefault = deliveryCount === defaultLimit(cluster, held);
+  // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
+  if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, held, outcome, sign: 'archived' } : null;
+  if (!isAtDefault || !(elapsed(latest.last, session.latest.first) >= REDELIVERY_MILLIS)) return null;
+  const highest = maxOf(deliveriesByGroup(cluster).get(share.group) ?? [], (each) => each.highestDeliveryCount);
+  return highest === deliveryCount ? { share, held, outcome, sign: 'default' } : null;
+}
+
+function defaultLimit({ configs }: Cluster, { origin: { server, first } }: Acquisition): number {
+  const broker = configs.ofBrokerAt(server);
+  return Number((broker && configs.valueAt(broker, `group.${LIMIT_KEY}`, first, server))?.value ?? DEFAULT_LIMIT);
+}
+
+function describe(all: NonEmpty<Discarded>): Finding {
+  const [first] = all;
+  const { group, topic } = first.share;
+  const records = sumOf(all, ({ held }) => sizeOf(held));
+  const [isOne, isCertain] = [records === 1, first.sign !== 'default'];
+  const counts = unique(all, ({ held }) => held.deliveryCount);
+  const times = counts.length === 1 ? say.times(first.held.deliveryCount) : message`up to ${say.times(Math.max(...counts))}`;
+  const expired = all.filter(({ outcome }) => outcome === 'expired');
+  const origins = all.flatMap(({ held }) => [held.origin, held.latest]);
+  return findingFrom(origins, {
+    title: message`${say.counted(records, 'record')} of ${say.topic(topic)} ${isCertain ? '' : 'probably '}reached the delivery limit of share ${say.group(group)}`,
+    text: [
+      message`in ${say.topic(topic)}, ${say.listed(all.map(({ share, held }) => offsetsIn(share, held)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
+      message`on the last delivery, ${say.listed(all.map((each) => outcomeText(each, isOne)))}`,
+      isCertain
+        ? message`that is the limit (${say.configKey(LIMIT_KEY)}), so the group will not get ${isOne ? 'it' : 'them'} again`
+        : message`that is the default limit, and the capture shows no further delivery`,
+      !isCertain && message`the capture lacks the group's own ${say.configKey(LIMIT_KEY)}`,
+    ],
+    about: { groups: [group], topics: [topic], configKeys: [LIMIT_KEY] },
+    count: records,
+    resource: group,
+    evidence: { view: 'lines', apis: shareApis, resource: group },
+    harm: { kind: 'records-lost', count: records },
+    explainedBy: expired.length === all.length ? expired.map(({ share }) => share) : [],
+  });
+}
+
+function outcomeText({ held, outcome }: Discarded, isOne: boolean): Message {
+  const client = say.client(held.origin.client);
+  if (outcome === 'released') return message`${client} released ${isOne ? 'it' : 'them'}`;
+  return outcome === 'expired' ? message`the lock of ${client} expired` : message`the capture shows no acknowledgement by ${client}`;
+}

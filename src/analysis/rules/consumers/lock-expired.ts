@@ -1,0 +1,56 @@
+import { grouped, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { compareTimes, spanOf } from '../../instants.ts';
+import type { ExpiredLocks } from '../../model/share-partitions.ts';
+import { offsetsIn, shareApis } from './shared/share-groups.ts';
+
+const LOCK_KEY = 'share.record.lock.duration.ms';
+
+export const lockExpired: Rule = {
+  code: 'lock-expired',
+  docs: {
+    title: 'Record locks of a share group expired',
+    what:
+      'A member of a share group did not acknowledge records before their acquisition lock expired. ' +
+      'The broker then delivers them again, so they may be processed twice. Each expiry counts towards the delivery limit.',
+    routineWhen: 'A member hung once, and processing a record twice does no harm.',
+    action:
+      'Let a member take fewer records at a time (max.poll.records, with share.acquire.mode=record_limit). ' +
+      "Or raise the group's share.record.lock.duration.ms, or renew the locks of slow records (AcknowledgeType.RENEW).",
+  },
+  *find(cluster) {
+    const all = sharePartitionsOf(cluster)
+      .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
+      .sort((one, other) => compareTimes(one.first.origin.first, other.first.origin.first));
+    for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial])) yield describe(expiries);
+  },
+};
+
+function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>): Finding {
+  const [{ first, share }] = expiries;
+  const { group, topic } = share;
+  const origins = expiries.map((each) => each.first.origin);
+  const clients = unique(origins, ({ client }) => client);
+  const records = sumOf(expiries, (each) => each.records);
+  const again = sumOf(expiries, (each) => each.deliveredAgain);
+  const refused = sumOf(expiries, (each) => each.refused);
+  return findingFrom(origins, {
+    title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
+    text: [
+      message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${say.counted(records, 'record')} of ${say.topic(topic)} before the lock expired`,
+      again > 0 && message`the broker delivered ${say.number(again)} of them again`,
+      refused > 0 && message`it refused ${say.counted(refused, 'late acknowledgement')}`,
+      message`the first lock to expire was on ${offsetsIn(share, first)}, and lasted ${say.duration(first.lockMillis)} (${say.configKey(LOCK_KEY)})`,
+    ],
+    about: { groups: [group], topics: [topic], configKeys: [LOCK_KEY] },
+    count: records,
+    last: spanOf(expiries.map(({ latest }) => latest)).last,
+    resource: group,
+    evidence: { view: 'lines', apis: shareApis, resource: group },
+    harm: { kind: 'failed', count: records },
+    subjects: expiries.map((each) => each.share),
+  });
+}

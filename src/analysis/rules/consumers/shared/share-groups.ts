@@ -1,0 +1,22 @@
+import { type Message, message } from '../../../../contract/message.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import type { OffsetRange } from '../../../../protocol/decode/shares.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { GROUP } from '../../../../protocol/schema/enums.ts';
+import type { SharePartition } from '../../../entities/shares.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+
+// What the rules about share groups have in common.
+
+export const shareApis = apiKeysOf('ShareFetch', 'ShareAcknowledge');
+
+/** The value of a group config at a time; null if the capture doesn't show it. */
+export function groupConfigAt({ configs }: Cluster, { group, origin }: SharePartition, key: string, at: PacketPosition): string | null {
+  return configs.valueAt({ type: GROUP, name: group.id }, key, at, origin.server)?.value ?? null;
+}
+
+/** `offset 20 of partition 0`, `offsets 0-11 of partition 2` */
+export function offsetsIn({ partition }: SharePartition, { first, next }: OffsetRange): Message {
+  const offsets = next > first + 1 ? message`offsets ${first}-${next - 1}` : message`offset ${first}`;
+  return message`${offsets} of partition ${partition.index}`;
+}

@@ -1,0 +1,37 @@
+import { grouped, sumOf } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { shareOffsetsIn } from '../../../entities/shares.ts';
+import { type Finding, findingFrom } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { MIN_RISE_SECONDS } from '../../../inference/trend.ts';
+import { elapsed, spanOf } from '../../../instants.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+
+/** Two reports can't tell growth from jitter, so the lag must grow by this many records, and by this factor. */
+const MIN_GROWTH_RECORDS = 100;
+const MIN_GROWTH_FACTOR = 1.5;
+
+/** The findings of `lag-growing` about share groups, from the first and the last lag that a broker reported. They are notices. */
+export function* growingShareLags(cluster: Cluster): Generator<Finding> {
+  const known = shareOffsetsIn(cluster).filter(({ first, latest }) => first.lag !== null && latest.lag !== null);
+  for (const offsets of grouped(known, ({ group, topic }) => [group, topic])) {
+    const [{ group, topic }] = offsets;
+    const [from, to] = [sumOf(offsets, ({ first }) => first.lag ?? 0), sumOf(offsets, ({ latest }) => latest.lag ?? 0)];
+    const origins = offsets.flatMap(({ first, latest }) => [first.origin, latest.origin]);
+    const { first, last } = spanOf(origins);
+    const millis = elapsed(first, last);
+    if (to - from < MIN_GROWTH_RECORDS || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
+    yield findingFrom(origins, {
+      title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.counted(to, 'record')}`,
+      text: [
+        message`the broker reported a lag of ${say.counted(from, 'record')} for share ${say.group(group)} in ${say.partitions(offsets.map(({ partition }) => partition))}`,
+        message`after ${say.duration(millis)} it reported ${say.number(to)}`,
+      ],
+      about: { groups: [group], topics: [topic], clients: [] },
+      count: to - from,
+      resource: group,
+      evidence: { view: 'lines', apis: apiKeysOf('DescribeShareGroupOffsets'), resource: group },
+    });
+  }
+}
