@@ -14,8 +14,11 @@ export interface RebalanceMember {
   /** The first 100 topics that the member subscribes to. */
   readonly topics: readonly string[] | null;
   readonly topicCount: Count | null;
+  /** The regular expression that the member subscribes to, if the coordinator resolves it (KIP-848). Its matches are not in `topics`. */
+  readonly topicPattern?: string;
   /** The assignors that the member offered, the preferred one first. */
   readonly assignors: readonly string[] | null;
+  /** In a Streams group, the partitions that the member's active tasks read. */
   readonly assignment: readonly { readonly topic: string; readonly partitions: readonly Integer[] }[] | null;
   /** The rebalance waited a second or more for this member to rejoin or to revoke partitions. */
   readonly waitedFor: boolean;

@@ -23,9 +23,12 @@ const UNINFORMATIVE_FIELD =
 export function subjectText({ message, say }: Context): string {
   const { names, partitions } = mentionsOf(message);
   const places = partitions.filter(({ resource }) => resource?.typeName === 'TOPIC');
+  const ids = new Set(names.flatMap(({ resource, struct }) => (resource.isId ? struct : [])));
   const others = names.filter(({ resource, struct }) => {
     if (resource.typeName === 'TOPIC' && places.length > 0) return false;
-    return !(resource.isId && textAt(message, roleEntry(message, struct, 'topicName')));
+    // A topic may have both a name and an id. The Java client sends an empty name when it asks by id.
+    if (resource.isId) return !textAt(message, roleEntry(message, struct, 'topicName'));
+    return resource.name !== '' || !ids.has(struct);
   });
   const kinds = grouped(others, ({ resource }) => resource.typeName).map(
     (same) => `${plural(same.length, plainName(same[0].resource.typeName))} ${listed(same, ({ resource }) => say.name(resource))}`,

@@ -1,5 +1,6 @@
 import { durationText, many } from '../base/text/quantities.ts';
 import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
+import { codeName, streamsStatuses } from '../protocol/schema/enums.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { clauses, joined, listed, partitionsText, term } from './words.ts';
 
@@ -25,9 +26,13 @@ export const groupPhrases: Phrases = {
       ),
     };
   },
+  // A consumer group has no leader, and doesn't use the assignor of a classic member (KIP-848).
   JoinGroupResponse: ({ generationId, leader, memberId, members, protocolName }, context) => ({
-    text: `generation ${generationId}, ${leader === memberId ? `leader of ${many(members.length, 'member')}` : 'follower'}`,
-    detail: viewOf<'JoinGroupRequest'>(context.decoded.request)?.protocols.length === 1 ? '' : assignorText(protocolName ?? '', context),
+    text: `generation ${generationId}, ${leader === memberId ? `leader of ${many(members.length, 'member')}` : leader ? 'follower' : 'no leader'}`,
+    detail:
+      !leader || viewOf<'JoinGroupRequest'>(context.decoded.request)?.protocols.length === 1
+        ? ''
+        : assignorText(protocolName ?? '', context),
   }),
   SyncGroupRequest({ groupId, assignments }, context) {
     const share = (each: (typeof assignments)[number]) => `${assignmentText(each, context)} to ${memberText(each.memberId, context)}`;
@@ -47,9 +52,11 @@ export const groupPhrases: Phrases = {
   ConsumerGroupHeartbeatResponse: epochPhrase,
   ShareGroupHeartbeatResponse: epochPhrase,
   StreamsGroupHeartbeatResponse({ memberEpoch, activeTasks, status }, { say }) {
+    if (memberEpoch < 0) return 'left';
     const tasks = activeTasks && listed(activeTasks, (task) => partitionsText(say.value('text', task.subtopologyId), task.partitions));
+    const statuses = listed(status ?? [], ({ statusCode }) => codeName(streamsStatuses, statusCode));
     return {
-      text: clauses(`epoch ${memberEpoch}`, tasks !== null && `assigned ${tasks ? `tasks ${tasks}` : 'nothing'}`),
+      text: clauses(`epoch ${memberEpoch}`, tasks !== null && `assigned ${tasks ? `tasks ${tasks}` : 'nothing'}`, statuses),
       detail: listed(status ?? [], ({ statusDetail }) => say.value('text', statusDetail)),
       isChange: tasks !== null,
     };

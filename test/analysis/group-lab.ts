@@ -60,12 +60,58 @@ export function leave(at: number, memberId = 'member-1', reason: string | null =
   return exchange(13, 5, at, { members }, { members });
 }
 
+/** The same exchange, of another member. */
+export function ofMember(memberId: string, scripted: ScriptedExchange): ScriptedExchange {
+  return changed(scripted, { memberId }, { memberId });
+}
+
+/** ConsumerGroupHeartbeat that joins with a subscription to a pattern. */
+export function joinByPattern(at: number, to: number, subscribedTopicRegex: string, partitions: number[]): ScriptedExchange {
+  return { ...changed(epoch(at, 0, to, partitions), { subscribedTopicNames: [], subscribedTopicRegex }), version: 1 };
+}
+
 /** ConsumerGroupHeartbeat that moves a member from one epoch to another. */
 export function epoch(at: number, from: number, to: number, partitions?: number[]): ScriptedExchange {
   const member = { memberId: 'member-1', instanceId: null, rackId: null, rebalanceTimeoutMs: -1, serverAssignor: null };
   const request = { ...member, memberEpoch: from, subscribedTopicNames: from === 0 ? ['orders'] : null, topicPartitions: null };
   const assignment = partitions ? { topicPartitions: [{ topicId, partitions }] } : null;
   return exchange(68, 0, at, request, { ...member, errorMessage: null, memberEpoch: to, heartbeatIntervalMs: 5000, assignment });
+}
+
+interface StreamsResponse {
+  /** The active tasks of the only subtopology. */
+  readonly tasks?: number[];
+  readonly status?: number;
+}
+
+/** StreamsGroupHeartbeat of an application that reads "orders" and has the changelog topic "counts". */
+export function streamsEpoch(
+  at: number,
+  memberId: string,
+  from: number,
+  to: number,
+  { tasks, status }: StreamsResponse = {},
+): ScriptedExchange {
+  const stateChangelogTopics = [{ name: 'counts', partitions: 0, replicationFactor: -1, topicConfigs: [] }];
+  const others = { sourceTopicRegex: [], repartitionSinkTopics: [], repartitionSourceTopics: [], copartitionGroups: [] };
+  const subtopologies = [{ subtopologyId: '0', sourceTopics: ['orders'], stateChangelogTopics, ...others }];
+  const common = { memberId, endpointInformationEpoch: 0, activeTasks: null, standbyTasks: null, warmupTasks: null };
+  const unchanged = { instanceId: null, rackId: null, rebalanceTimeoutMs: -1, processId: null, userEndpoint: null, clientTags: null };
+  const request = { ...common, ...unchanged, taskOffsets: null, taskEndOffsets: null, shutdownApplication: false };
+  const response = { ...common, errorMessage: null, heartbeatIntervalMs: 5000, acceptableRecoveryLagLegacy: 0, taskOffsetIntervalMs: 0 };
+  return exchange(
+    88,
+    0,
+    at,
+    { ...request, memberEpoch: from, topology: from === 0 ? { epoch: 0, subtopologies } : null },
+    {
+      ...response,
+      memberEpoch: to,
+      status: status === undefined ? null : [{ statusCode: status, statusDetail: 'See topic orders' }],
+      activeTasks: tasks ? [{ subtopologyId: '0', partitions: tasks }] : null,
+      partitionsByUserEndpoint: null,
+    },
+  );
 }
 
 /** A Metadata exchange for topic "orders". `nodes` has the leader of each partition. Broker 1 is the default server of lab.ts. */

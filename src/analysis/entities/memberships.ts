@@ -1,11 +1,15 @@
 import { indexed, type NonEmpty } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { elapsed, isAfter, spanOf } from '../instants.ts';
+import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
 import { type Participant, PENDING } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
+
+export interface CountedSpan extends Span {
+  readonly count: number;
+}
 
 /** What the capture shows of the members of one group, at all its coordinators. */
 export interface Membership {
@@ -16,8 +20,10 @@ export interface Membership {
   readonly latest: Origin;
   /** Each member in each rebalance. */
   readonly participants: readonly Participant[];
-  /** The rebalances that were completed during the capture. */
-  readonly rebalances: { readonly count: number; readonly first: PacketPosition; readonly last: PacketPosition } | null;
+  /** When each rebalance was completed, in order of time. */
+  readonly rebalancedAt: readonly PacketPosition[];
+  /** Their number and span; null if there was none. */
+  readonly rebalances: CountedSpan | null;
 }
 
 /** The membership of each group of which the capture shows a member. */
@@ -28,7 +34,8 @@ export const memberships = derived((cluster): ReadonlyMap<Group, Membership> => 
   for (const [group, members] of indexed(cluster.groups.members(), (member) => groupOfMember(cluster, member))) {
     const { latest } = members.reduce((one, other) => (isAfter(other.latest.last, one.latest.last) ? other : one));
     const participants = byGroup.get(group) ?? [];
-    all.set(group, { group, members, latest, participants, rebalances: completedRebalances(participants) });
+    const rebalancedAt = completedRebalances(participants);
+    all.set(group, { group, members, latest, participants, rebalancedAt, rebalances: countedSpan(rebalancedAt) });
   }
   return all;
 });
@@ -62,8 +69,11 @@ export function isGone(cluster: Cluster, member: Member): boolean {
 }
 
 /** A rebalance is complete with the first response that has its generation. */
-function completedRebalances(participants: readonly Participant[]): Membership['rebalances'] {
+function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
-  const ends = Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ origin }]) => origin.last);
-  return ends.length === 0 ? null : { count: ends.length, ...spanOf(ends) };
+  return Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ origin }]) => origin.last).sort(compareTimes);
+}
+
+export function countedSpan(times: readonly PacketPosition[]): CountedSpan | null {
+  return times.length === 0 ? null : { count: times.length, ...spanOf(times) };
 }

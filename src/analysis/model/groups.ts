@@ -4,8 +4,8 @@ import { isAfter } from '../instants.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { type Client, type Origin, originText } from './clients.ts';
-import type { Member } from './members.ts';
-import { Participants } from './participants.ts';
+import type { Member, Status } from './members.ts';
+import { Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 import type { Topics } from './topics.ts';
@@ -16,6 +16,20 @@ const SESSION_TIMEOUT_MILLIS = 45_000;
 export const POLL_INTERVAL_MILLIS = 300_000;
 /** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
 const REASON_LENGTH = 255;
+/** The most statuses kept for a member. A coordinator sends only one about topics, and few others. */
+const KEPT_STATUSES = 3;
+const NO_STATUSES: readonly Status[] = [];
+
+/** The part of a Streams topology from which tasks are made: task 2 reads partition 2 of each of its sources (KIP-1071). */
+export interface Subtopology {
+  readonly id: string;
+  /** The source and repartition topics that it reads. */
+  readonly sources: readonly string[];
+  /** Patterns for further source topics. */
+  readonly patterns: readonly string[];
+  /** Its repartition and changelog topics, which the coordinator creates. */
+  readonly internalTopics: readonly string[];
+}
 
 /** A topic, by name or id, that a client reads as a member of a group. */
 export interface Subscription {
@@ -32,6 +46,10 @@ export interface Subscription {
  */
 export class Groups extends PerClusterStore {
   readonly participants = new Participants(this.limits, this.brokers);
+  /** By the id of a Streams group. Members send the topology only when they join. */
+  readonly topologies = this.perCluster<string, readonly Subtopology[]>('Streams topologies', MAX_GROUP_MEMBERS, jsonLength);
+  /** Changes that a member has sent since its epoch began. They take effect in its next epoch. */
+  readonly resubscriptions = this.map<Member, Subscribed>('subscriptions', MAX_GROUP_MEMBERS, jsonLength);
   readonly #topics: Topics;
   readonly #members = this.list<Member>(
     'group members',
@@ -106,10 +124,17 @@ export class Groups extends PerClusterStore {
 
   assigned(member: Member, partitions: number): void {
     if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.latest.last };
+    member.hadPartitions ||= partitions > 0;
+  }
+
+  reported(member: Member, statuses: readonly Omit<Status, 'since'>[]): void {
+    member.statuses = statuses.slice(0, KEPT_STATUSES).map(({ name, detail }) => {
+      return { name, detail: shortened(detail), since: member.statuses.find((each) => each.name === name)?.since ?? member.latest };
+    });
   }
 
   ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
-    member.end ??= { how, origin: member.latest, reason: reason ? [...reason.slice(0, REASON_LENGTH)].join('') : null };
+    member.end ??= { how, origin: member.latest, reason: reason ? shortened(reason) : null };
   }
 
   /**
@@ -147,7 +172,7 @@ export class Groups extends PerClusterStore {
   }
 
   /** Whether the client was a member of the group so far. After reading, `isMemberOf` in entities/memberships.ts answers that. */
-  isMember(client: Client, groupId: string, server?: Server): boolean {
+  isMember(client: Client, groupId: string, server: Server): boolean {
     return this.#memberships.get(server, `${client.serial} ${groupId}`) === true;
   }
 
@@ -160,6 +185,7 @@ export class Groups extends PerClusterStore {
       origin,
       isNew,
       latest: origin,
+      protocol: null,
       generation: 0,
       sessionTimeoutMillis: SESSION_TIMEOUT_MILLIS,
       pollIntervalMillis: POLL_INTERVAL_MILLIS,
@@ -168,6 +194,8 @@ export class Groups extends PerClusterStore {
       fencedAt: null,
       revocation: null,
       assignment: null,
+      hadPartitions: false,
+      statuses: NO_STATUSES,
       end: null,
     };
     this.#members.push(member);
@@ -189,4 +217,13 @@ export class Groups extends PerClusterStore {
 
 function memberKey(groupId: string, memberId: string): string {
   return `${groupId.length} ${groupId}${memberId}`;
+}
+
+/** A copy, because a slice would keep the whole text in memory. */
+function shortened(text: string): string {
+  return [...text.slice(0, REASON_LENGTH)].join('');
+}
+
+function jsonLength(value: object): number {
+  return JSON.stringify(value).length;
 }

@@ -1,6 +1,15 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Origin } from './clients.ts';
 
+/** What the coordinator of a Streams group reports in place of an error (KIP-1071). */
+export interface Status {
+  /** A name of `streamsStatuses`. */
+  readonly name: string;
+  readonly detail: string;
+  /** The first heartbeat of the latest series that got this status. */
+  readonly since: Origin;
+}
+
 /**
  * One period of membership in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static
  * member remains the same member across restarts, unless it misses a rebalance.
@@ -18,6 +27,8 @@ export interface Member {
   /** The member joined with that first request, so it wasn't in the group before. */
   readonly isNew: boolean;
   latest: Origin;
+  /** Null if the capture has only its commits. A consumer group may also have classic members (KIP-848). */
+  protocol: 'classic' | 'consumer' | 'share' | 'streams' | null;
   /** 0 until it has been part of a generation. */
   generation: number;
   sessionTimeoutMillis: number;
@@ -31,8 +42,12 @@ export interface Member {
   fencedAt: PacketPosition | null;
   /** The heartbeat whose response revoked partitions; reset to null when the member gets the next epoch (KIP-848). */
   revocation: Origin | null;
-  /** How many partitions it has; null where that isn't known, as during a rebalance. */
+  /** How many partitions it has, or active tasks in a Streams group; null where that isn't known, as during a rebalance. */
   assignment: { readonly partitions: number; readonly since: PacketPosition } | null;
+  /** One of its assignments in the capture was not empty. */
+  hadPartitions: boolean;
+  /** The statuses in its latest heartbeat response. */
+  statuses: readonly Status[];
   /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
   end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null;
 }

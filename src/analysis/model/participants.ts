@@ -1,5 +1,6 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
+import { isAfter } from '../instants.ts';
 import { textLength } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import type { Member } from './members.ts';
@@ -13,22 +14,33 @@ const ENTRY_TEXT = 16;
 /** Topics by name or id, as the message has them. */
 export type Assignment = readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 
+/** What a member asks for. */
+export interface Subscribed {
+  readonly topics?: readonly string[] | undefined;
+  /** A regular expression that the coordinator resolves (KIP-848). A classic member resolves its pattern itself, and sends the topics. */
+  readonly pattern?: string | undefined;
+  /** The assignors that the member offered. */
+  readonly assignors?: readonly string[] | undefined;
+}
+
 /** What exchanges say of a member's part in a rebalance. What the capture doesn't show is absent. */
-interface Facts {
+interface Facts extends Subscribed {
   /** Absent if the member appears only in the group leader's messages. */
   readonly member?: Member;
-  /** Its JoinGroup; or its heartbeats from the revocation to the new epoch (KIP-848). */
-  readonly join?: Origin;
-  readonly sync?: Origin;
+  /** Its first JoinGroup; or its heartbeats from the revocation to the new epoch (KIP-848). */
+  readonly join?: Origin | undefined;
+  /** The time from the response that revoked partitions until the member confirmed that (KIP-848). */
+  readonly revocationMillis?: number | undefined;
+  /** Its first SyncGroup. */
+  readonly sync?: Origin | undefined;
   /** It was in no earlier generation. */
   readonly isNew?: boolean | undefined;
   /** It joined a generation that the group already had, as a static member does after a restart. */
   readonly isWithoutRebalance?: boolean;
+  /** Empty for a classic member of a consumer group, whose coordinator computes the assignment (KIP-848). */
   readonly leaderId?: string;
-  /** The assignor that the coordinator chose, and the assignors that the member offered. */
+  /** The assignor that the coordinator chose. */
   readonly assignor?: string | undefined;
-  readonly assignors?: readonly string[] | undefined;
-  readonly topics?: readonly string[] | undefined;
   readonly assignment?: Assignment | undefined;
   /** Why it joined (KIP-800). */
   readonly reason?: string | undefined;
@@ -66,7 +78,9 @@ export class Participants extends PerClusterStore {
     const key = keyOf(groupId, generation, memberId);
     const known = this.#all.get(origin.server, key);
     const topics = known?.topics ?? (facts.topics && this.#shared(facts.topics, key));
-    this.#all.set(origin.server, key, { groupId, generation, memberId, origin, ...known, ...facts, topics });
+    // A member may repeat its requests in one generation, long after the rebalance.
+    const firsts = known && generation !== PENDING && { join: earlier(known.join, facts.join), sync: earlier(known.sync, facts.sync) };
+    this.#all.set(origin.server, key, { groupId, generation, memberId, origin, ...known, ...facts, topics, ...firsts });
   }
 
   #shared(topics: readonly string[], key: string): readonly string[] {
@@ -81,12 +95,17 @@ export class Participants extends PerClusterStore {
     const own = this.#firstSubscribers.get(topics) === keyOf(groupId, generation, memberId) ? topics : [];
     const names = sumOf([...own, ...assignors], ({ length }) => ENTRY_TEXT + length);
     const assigned = sumOf(assignment, ({ topic, partitions }) => ENTRY_TEXT + topic.length + partitions.length);
-    return names + assigned + originText(origin) + textLength(facts.leaderId, facts.assignor, facts.reason);
+    return names + assigned + originText(origin) + textLength(facts.leaderId, facts.assignor, facts.reason, facts.pattern);
   }
 }
 
 export function countPartitions(assignment: Assignment): number {
   return sumOf(assignment, ({ partitions }) => partitions.length);
+}
+
+/** Compares times, because a request without a response is reported late. */
+function earlier(one: Origin | undefined, other: Origin | undefined): Origin | undefined {
+  return one === undefined || (other !== undefined && isAfter(one.first, other.first)) ? other : one;
 }
 
 function keyOf(groupId: string, generation: number, memberId: string): string {

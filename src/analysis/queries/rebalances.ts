@@ -1,6 +1,7 @@
 import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
 import { isoTime } from '../../contract/time.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { expiriesOf } from '../inference/groups/expiries.ts';
 import { type Rebalance, rebalancesOf } from '../inference/groups/rebalances.ts';
 import { elapsed, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -41,7 +42,8 @@ function isChosen(scope: Scope, { group, participants, absent, left, first, last
   return hasRequest && (scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasTopic));
 }
 
-function membersOf(cluster: Cluster, { participants, late, absent, retained, left, unsynced }: Rebalance): RebalanceMember[] {
+function membersOf(cluster: Cluster, rebalance: Rebalance): RebalanceMember[] {
+  const { participants, late, absent, retained, left, unsynced } = rebalance;
   const [waitedFor, neverSynced] = [new Set<Member | undefined>([...late, ...absent]), new Set<Member | undefined>(unsynced)];
   const row = (facts: Partial<Participant> & Pick<Participant, 'memberId'>, outcome: RebalanceMember['outcome']): RebalanceMember => {
     const { memberId, member, join, sync, topics, assignment } = facts;
@@ -55,6 +57,7 @@ function membersOf(cluster: Cluster, { participants, late, absent, retained, lef
       isLeader: memberId === facts.leaderId,
       topics: topics?.slice(0, NAMED_TOPICS) ?? null,
       topicCount: topics?.length ?? null,
+      ...(facts.pattern !== undefined && { topicPattern: facts.pattern }),
       assignors: facts.assignors ?? null,
       assignment: assignment?.map(({ topic, partitions }) => ({ topic: cluster.topics.name(topic), partitions })) ?? null,
       waitedFor: waitedFor.has(member),
@@ -69,6 +72,7 @@ function membersOf(cluster: Cluster, { participants, late, absent, retained, lef
     if (member !== undefined) return row({ ...each, member }, 'absent');
     return row(each, each.isNew === undefined ? null : each.isNew ? 'joined' : 'rejoined');
   };
-  const removed = [...new Set([...absent, ...left])].filter(({ id }) => !retainedById.has(id));
+  const expired = (expiriesOf(cluster).get(rebalance) ?? []).map(({ member }) => member);
+  const removed = [...new Set([...absent, ...expired, ...left])].filter(({ id }) => !retainedById.has(id));
   return [...participants.map(listed), ...removed.map(gone)];
 }

@@ -5,15 +5,12 @@ import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
-import { type Assignment, countPartitions, PENDING } from '../model/participants.ts';
+import { type Assignment, PENDING } from '../model/participants.ts';
 import { topicOf } from './commits.ts';
+import { heartbeats } from './heartbeats.ts';
+import { readAssignment, readError, readInstanceId, UNKNOWN_MEMBER_ID } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
-/** COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR */
-const coordinatorErrors: readonly unknown[] = [15, 16];
-const UNKNOWN_MEMBER_ID = 25;
-const FENCED_INSTANCE_ID = 82;
-const FENCED_MEMBER_EPOCH = 110;
 /** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
 const AT_ONCE_MILLIS = 100;
 
@@ -26,8 +23,9 @@ export const groupMembers: Reader = {
   Heartbeat: classicMember,
   LeaveGroup({ origin, request, response }, { groups }) {
     if (request === null || response?.errorCode) return;
+    const unknown = new Set(response?.members?.flatMap(({ memberId, errorCode }) => (errorCode === UNKNOWN_MEMBER_ID ? memberId : [])));
     for (const { memberId, reason } of request.members ?? [{ memberId: request.memberId, reason: null }])
-      if (memberId) groups.ended(groups.seen(origin, request.groupId, memberId, 0), 'left', reason);
+      if (memberId) groups.ended(groups.seen(origin, request.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
   },
   OffsetCommit({ origin, request, response }, { groups }) {
     if (!request?.memberId) return;
@@ -45,14 +43,7 @@ export const groupMembers: Reader = {
       }
     }
   },
-  ConsumerGroupHeartbeat: consumerHeartbeat,
-  ShareGroupHeartbeat: consumerHeartbeat,
-  StreamsGroupHeartbeat(exchange, cluster) {
-    const { origin, request } = exchange;
-    const { member, isWithoutRebalance } = readHeartbeat(exchange, cluster) ?? {};
-    if (member?.end === null && !isWithoutRebalance && member.generation > (request?.memberEpoch ?? 0))
-      cluster.groups.participants.learned(origin, member.groupId, member.generation, member.id, { member, join: origin });
-  },
+  ...heartbeats,
 };
 
 function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): void {
@@ -73,6 +64,7 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   const isNew = startsMembership || (known?.isNew && known.generation === 0);
   const member = groups.seen(origin, groupId, memberId, generation, startsMembership);
   readInstanceId(groups, member, groupInstanceId, response);
+  member.protocol = 'classic';
   member.sessionTimeoutMillis = request.sessionTimeoutMs;
   member.pollIntervalMillis = request.rebalanceTimeoutMs ?? request.sessionTimeoutMs;
   member.assignment = null;
@@ -93,7 +85,8 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   };
   if (decoded.exchange.reason === 'capture-ended') participants.learned(origin, member.groupId, PENDING, memberId, own);
   if (response?.errorCode !== 0) return;
-  const chosen = { leaderId: response.leader, assignor: response.protocolName ?? undefined };
+  // Without a leader the coordinator uses an assignor of its own, and only repeats the name that the member offered.
+  const chosen = { leaderId: response.leader, assignor: (response.leader && response.protocolName) || undefined };
   if (isStable) {
     if (!participants.of(member)) participants.learned(origin, member.groupId, generation, memberId, { ...own, isWithoutRebalance: true });
     return;
@@ -111,22 +104,17 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
 function joinsStableGroup({ origin, request, response }: ReadExchange<'JoinGroup'>, groups: Groups): boolean {
   if (request === null || response?.errorCode !== 0) return false;
   if (response.leader === response.memberId) return response.skipAssignment === true;
-  const isQuickRestart = request.memberId === '' && Boolean(request.groupInstanceId) && elapsed(origin.first, origin.last) < AT_ONCE_MILLIS;
+  const mayBeRestart = request.memberId === '' && Boolean(request.groupInstanceId);
+  // A consumer group has no leader, and each member reaches an epoch in its own time (`classicGroupJoinToConsumerGroup`).
+  if (response.leader === '' && !mayBeRestart)
+    return groups.member(request.groupId, response.memberId, origin.server)?.generation === response.generationId;
+  const isQuickRestart = mayBeRestart && elapsed(origin.first, origin.last) < AT_ONCE_MILLIS;
   return groups.hadGeneration(origin, request.groupId, response.generationId) ?? isQuickRestart;
 }
 
 /** Whether a static member that restarts during a rebalance is still in its group, and was in the previous generation. */
 function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member, join: Origin, nextGeneration: number): boolean {
   return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
-}
-
-function readInstanceId(
-  groups: Groups,
-  member: Member,
-  instanceId: string | null | undefined,
-  response: { errorCode: number } | null,
-): void {
-  if (instanceId && response !== null && response.errorCode !== FENCED_INSTANCE_ID) groups.identified(member, instanceId);
 }
 
 function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
@@ -155,78 +143,10 @@ function assignmentIn(bytes: Buffer): Assignment | undefined {
 function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Cluster): Member | null {
   if (!request?.memberId) return null;
   const member = groups.seen(origin, request.groupId, request.memberId, request.generationId);
+  member.protocol = 'classic';
   readInstanceId(groups, member, request.groupInstanceId, response);
   readError(groups, member, response);
   return member;
-}
-
-/** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. */
-function readHeartbeat(
-  { origin, request, response }: ReadExchange<`${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`>,
-  { groups }: Cluster,
-): { member: Member; isWithoutRebalance: boolean } | null {
-  const memberId = request?.memberId || response?.memberId;
-  if (request === null || !memberId) return null;
-  const { groupId, memberEpoch } = request;
-  const nextEpoch = response?.errorCode === 0 ? response.memberEpoch : memberEpoch;
-  if (nextEpoch === 0 && memberEpoch === 0) return null;
-  const instanceId = 'instanceId' in request ? request.instanceId : null;
-  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(origin, groupId, instanceId) : undefined;
-  // A new member raises the group's epoch; a static member that rejoins doesn't.
-  const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
-  if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
-  const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
-  readInstanceId(groups, member, instanceId, response);
-  if (memberEpoch < 0) groups.ended(member, 'left');
-  readError(groups, member, response);
-  return { member, isWithoutRebalance };
-}
-
-/** Either side sends only the fields that changed (KIP-848). */
-function consumerHeartbeat(exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat'>, cluster: Cluster): void {
-  const { origin, request, response } = exchange;
-  const { groups } = cluster;
-  const heartbeat = readHeartbeat(exchange, cluster);
-  if (heartbeat === null || heartbeat.member.end !== null || request === null) return;
-  const { member, isWithoutRebalance } = heartbeat;
-  const { rebalanceTimeoutMs = -1, serverAssignor, topicPartitions } = 'serverAssignor' in request ? request : {};
-  if (rebalanceTimeoutMs > 0) member.pollIntervalMillis = rebalanceTimeoutMs;
-  for (const topic of request.subscribedTopicNames ?? []) groups.consumes(member, topic);
-  const given = assignmentById(response?.assignment?.topicPartitions);
-  const isNextEpoch = member.generation > request.memberEpoch;
-  if (given === undefined && !isNextEpoch) return;
-  const before = groups.participants.of({ ...member, generation: request.memberEpoch });
-  const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, member.generation, member.id);
-  if (isNextEpoch) {
-    learned({
-      member,
-      isNew: request.memberEpoch === 0,
-      isWithoutRebalance,
-      join: { ...origin, first: (member.revocation ?? origin).first },
-      topics: request.subscribedTopicNames ?? before?.topics,
-      assignors: serverAssignor ? [serverAssignor] : before?.assignors,
-      assignment: given ?? assignmentById(topicPartitions) ?? before?.assignment,
-    });
-    member.revocation = null;
-  } else if (given && countPartitions(given) < (member.assignment?.partitions ?? 0)) member.revocation = origin;
-  // Partitions that other members have released are assigned without a new epoch.
-  else if (before !== undefined && member.revocation === null) learned({ assignment: given });
-  if (given !== undefined) readAssignment(groups, member, given);
-}
-
-function assignmentById(topics: readonly { topicId: string; partitions: number[] }[] | null | undefined): Assignment | undefined {
-  return topics?.map(({ topicId, partitions }) => ({ topic: topicId, partitions: partitions.slice() }));
-}
-
-function readAssignment(groups: Groups, member: Member, assignment: Assignment): void {
-  for (const { topic } of assignment) groups.consumes(member, topic);
-  groups.assigned(member, countPartitions(assignment));
-}
-
-function readError(groups: Groups, member: Member, response: { errorCode: number } | null): void {
-  if (coordinatorErrors.includes(response?.errorCode)) member.hasLostCoordinator = true;
-  if (response?.errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.latest.last;
-  if (response?.errorCode === UNKNOWN_MEMBER_ID || response?.errorCode === FENCED_MEMBER_EPOCH) groups.ended(member, 'removed');
 }
 
 function embedded<Name extends `ConsumerProtocol${'Subscription' | 'Assignment'}`>(name: Name, bytes: Buffer | undefined) {

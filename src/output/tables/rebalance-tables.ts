@@ -37,7 +37,7 @@ export function rebalanceMembersTable(row: RebalanceRow, cells: Cells): Table {
     [
       { heading: 'member', cell: (member) => cells.subject(nameOf(member)) },
       { heading: 'connection', isExtra: true, cell: ({ client }) => (client ? cells.muted(client) : null) },
-      { heading: 'subscribes to', cell: ({ topics, topicCount }) => text(topics && listed(topics, topicCount ?? 0)) },
+      { heading: 'subscribes to', cell: (member) => text(subscriptionText(member)) },
       { heading: 'offers', isExtra: true, cell: ({ assignors }) => text(assignors?.join(', ')) },
       { heading: 'got', cell: ({ assignment }) => text(assignment && assignmentText(assignment)) },
       {
@@ -83,6 +83,11 @@ function participationText({ outcome, isLeader, waitedFor, synced }: RebalanceMe
 
 function nameOf({ clientId, memberId }: RebalanceMember): string {
   return clientId || memberId;
+}
+
+/** `orders, /audit.+/` */
+function subscriptionText({ topics, topicCount, topicPattern }: RebalanceMember): string {
+  return [topics && listed(topics, topicCount ?? 0), topicPattern && `/${topicPattern}/`].filter(Boolean).join(', ');
 }
 
 /** `orders-0,1, audit-3` */

@@ -154,3 +154,14 @@ export function codedField(message: string, field: string, type: string): CodedF
 export function codeName(names: ReadonlyMap<number, string>, code: number): string {
   return names.get(code) ?? `UNKNOWN(${code})`;
 }
+
+/** The statuses in a StreamsGroupHeartbeat response (`StreamsGroupHeartbeatResponse.Status`). */
+export const streamsStatuses: ReadonlyMap<number, string> = new Map([
+  [0, 'STALE_TOPOLOGY'],
+  [1, 'MISSING_SOURCE_TOPICS'],
+  [2, 'INCORRECTLY_PARTITIONED_TOPICS'],
+  [3, 'MISSING_INTERNAL_TOPICS'],
+  [4, 'SHUTDOWN_APPLICATION'],
+  [5, 'ASSIGNMENT_DELAYED'],
+  [6, 'MISSING_CLIENT_TAGS'],
+]);

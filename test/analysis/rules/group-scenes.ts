@@ -1,6 +1,21 @@
 import { commits, reads } from '../consumer-lab.ts';
-import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, join, leaders, leave, range, sync } from '../group-lab.ts';
-import type { ScriptedExchange } from '../lab.ts';
+import {
+  changed,
+  connectionOnPort,
+  endTxn,
+  epoch,
+  heartbeat,
+  initProducerId,
+  join,
+  joinByPattern,
+  leaders,
+  leave,
+  ofMember,
+  range,
+  streamsEpoch,
+  sync,
+} from '../group-lab.ts';
+import type { ScriptedConnection, ScriptedExchange } from '../lab.ts';
 import { rejoin, restart, synced } from '../rebalance-lab.ts';
 import type { Scene } from './scene.ts';
 
@@ -43,6 +58,29 @@ const twoTopics = (leaderGives: Parameters<typeof synced>[2], until: number) => 
 const goneStatic = connectionOnPort('gone', 1, asStatic(heartbeat(1, 'b')));
 const BOTH = { a: 'orders', b: 'orders' };
 const follower = (waits: number) => connectionOnPort('follower', 1, rejoin(1, 'b', BOTH), { ...synced(1.001, 'b', {}), takes: waits });
+
+/** A leader whose SyncGroup gets no response, and who closes the connection after `seconds`. */
+const givesUp = (seconds: number): ScriptedConnection => ({
+  ...connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), { ...synced(2, 'a', {}), response: null }),
+  closedBy: 'client',
+  closedAt: 2 + seconds,
+});
+const idle = connectionOnPort('idle', 8, leaders(0, 1, 1), leaders(100, 1, 1));
+/** Member "b" of a Streams group has task 1, and closes its connection at second 8. At second 50 member "a" gets these tasks. */
+const streamsMemberDies = (tasks: number[], ...last: ScriptedExchange[]): ScriptedConnection[] => [
+  connectionOnPort('stays', 0, streamsEpoch(0, 'a', 0, 2, { tasks: [0] }), streamsEpoch(50, 'a', 2, 3, { tasks })),
+  {
+    ...connectionOnPort('dies', 1, streamsEpoch(0, 'b', 0, 2, { tasks: [1] }), streamsEpoch(5, 'b', 2, 2), last),
+    closedBy: 'client',
+    closedAt: 8,
+  },
+];
+const fallsSilent = connectionOnPort('silent', 1, ofMember('b', epoch(0, 0, 1, [1])));
+const withStatus = (status: number, seconds: number, ...last: ScriptedExchange[]) => [
+  connectionOnPort('app', 0, streamsEpoch(0, 'a', 0, 1, { tasks: [], status }), streamsEpoch(seconds, 'a', 1, 1, { status }), last),
+];
+/** Three memberships of one process, from second 1000 on. */
+const loop = connectionOnPort('worker', 0, join(1000, 3), leave(1006), join(1007, 5), leave(1012), join(1013, 7), heartbeat(1200));
 
 export const groupScenes: readonly Scene[] = [
   {
@@ -131,7 +169,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'a new group waits for its initial delay, which each member that joins extends',
     trigger: [connectionOnPort('first', 0, { ...join(0, 1, 'a'), takes: 10 })],
     script:
-      /^notice: .* for the initial delay \| .* The group was new, so its coordinator waited for more members as group.initial.rebalance.delay.ms requires\.$/,
+      /^notice: .* for the initial delay \| .* The group was new, so its coordinator probably waited for more members, as group.initial.rebalance.delay.ms requires\.$/,
     nearMiss: [0, 3, 6, 9, 11.5].map((at, n) =>
       connectionOnPort(`m${n}`, n, { ...changed(join(at, 1, `m${n}`), {}, { leader: 'm0' }), takes: 12 - at }),
     ),
@@ -146,16 +184,139 @@ export const groupScenes: readonly Scene[] = [
   {
     code: 'rebalance-slow',
     about: 'the leader takes long to assign',
-    trigger: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(11, 'a', {})), follower(10)],
+    trigger: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(11.001, 'a', {})), follower(10)],
     script: /for its leader, client "leader", to send the assignment\.$/,
     nearMiss: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(10, 'a', {})), follower(9)],
   },
   {
     code: 'rebalance-slow',
     about: 'KIP-848: a member takes long to revoke',
-    trigger: [connectionOnPort('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(5, 1, 1, [0]), epoch(15, 1, 2))],
+    trigger: [connectionOnPort('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(5, 1, 1, [0]), epoch(15.001, 1, 2))],
     script: /waited 10 s in a rebalance for client "worker" to revoke partitions\.$/,
     nearMiss: [connectionOnPort('worker', 0, epoch(0, 0, 1, [0]), epoch(5, 1, 1, [0, 1]), epoch(15, 1, 2))],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'KIP-848: only the revocation counts, not the time until the member heard of it',
+    trigger: [
+      connectionOnPort('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(9, 1, 1, [0]), epoch(21.001, 1, 2)),
+      connectionOnPort('new', 1, ofMember('b', epoch(1, 0, 2, []))),
+    ],
+    script: /waited 12 s in a rebalance for client "worker" to revoke partitions\.$/,
+    nearMiss: [
+      connectionOnPort('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(10, 1, 1, [0]), epoch(12, 1, 2)),
+      connectionOnPort('new', 1, ofMember('b', epoch(1, 0, 2, []))),
+    ],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'KIP-848: a member revokes late; a slow response is not its fault',
+    trigger: [connectionOnPort('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(5, 1, 1, [0]), epoch(20.001, 1, 2))],
+    script: /waited 15 s in a rebalance for client "worker" to revoke/,
+    nearMiss: [connectionOnPort('worker', 0, { ...epoch(0, 0, 1, [0]), takes: 10.5 })],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'a new member that happens to join last is not waited for',
+    trigger: [newcomer(12), connectionOnPort('old', 0, rejoin(16.9, 'a', { b: 'orders', a: 'orders' }))],
+    script: /for client "old" to rejoin\.$/,
+    nearMiss: [newcomer(12), connectionOnPort('last', 0, changed(join(16.9, 2, 'a'), {}, { leader: 'b' }))],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'the coordinator holds the SyncGroup until the leader gives up, not until the capture ends',
+    trigger: [givesUp(30), idle],
+    script:
+      'notice: Group "billing" waited 30 s in a rebalance for its coordinator | Group "billing" waited 30 s in a rebalance for its coordinator. ' +
+      'The leader, client "leader", sent SyncGroup with the assignment, and got no response in that time.',
+    nearMiss: [givesUp(3), idle],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'the coordinator answers SyncGroup late; not a SyncGroup that a member repeats later',
+    trigger: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), { ...synced(2, 'a', {}), takes: 12 })],
+    script: /sent SyncGroup with the assignment, and got the response only after that time\.$/,
+    nearMiss: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(2, 'a', {}), synced(30, 'a', {}))],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'a member of a Streams group dies; not one that leaves',
+    trigger: streamsMemberDies([0, 1]),
+    script:
+      'notice: Group "billing" waited 42 s for a rebalance after a member was gone | Client "dies" closed its connection without leaving group "billing". ' +
+      'The group rebalanced without it 42 s later, after its session timeout. Until then it kept partition 1 of topic "orders".',
+    nearMiss: streamsMemberDies([0, 1], streamsEpoch(7, 'b', -1, -1)),
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'the tasks of a dead member move; a new epoch alone does not prove that it was removed',
+    trigger: streamsMemberDies([1]),
+    script: /42 s later/,
+    nearMiss: streamsMemberDies([0]),
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'KIP-848: the successor of a silent member waits for its partition; not one that joins an empty group',
+    trigger: [fallsSilent, connectionOnPort('successor', 0, epoch(5, 0, 2, []), epoch(65.001, 2, 3, [1]))],
+    script: /^problem: .* \| Client "silent" stopped sending heartbeats without leaving group "billing"\. .* 65 s later/,
+    nearMiss: [fallsSilent, connectionOnPort('successor', 0, epoch(65, 0, 3, [1]), epoch(70, 3, 4, [1]))],
+  },
+  {
+    code: 'rebalance-slow',
+    about: 'a classic group rebalances when a session expires; earlier, the member must have left unseen',
+    trigger: [
+      connectionOnPort('gone', 1, heartbeat(1, 'b')),
+      connectionOnPort('stays', 0, heartbeat(46, 'a', 27), rejoin(47.001, 'a', { a: 'orders' })),
+    ],
+    script: /"gone" stopped sending heartbeats .* 46 s later, after its session timeout\.$/,
+    nearMiss: [
+      connectionOnPort('gone', 1, heartbeat(1, 'b')),
+      connectionOnPort('stays', 0, heartbeat(29, 'a', 27), rejoin(30, 'a', { a: 'orders' })),
+    ],
+  },
+  {
+    code: 'assignment-empty',
+    about: 'Streams: a source topic is missing; not if it is then created',
+    trigger: withStatus(1, 10),
+    script:
+      'problem: Streams group "billing" got no tasks because a source topic is missing | ' +
+      'The coordinator gave client "app" the status MISSING_SOURCE_TOPICS. It said "See topic orders".',
+    nearMiss: withStatus(1, 10, streamsEpoch(15, 'a', 1, 2, { tasks: [0] })),
+  },
+  {
+    code: 'assignment-empty',
+    about: 'Streams: internal topics stay missing; at a start that is normal',
+    trigger: withStatus(3, 15),
+    script: /^problem: Streams group "billing" got no tasks because internal topics are missing/,
+    nearMiss: withStatus(3, 10),
+  },
+  {
+    code: 'assignment-empty',
+    about: 'a pattern matches nothing; the coordinator needs a moment to resolve one',
+    trigger: [connectionOnPort('worker', 0, joinByPattern(1, 1, 'order.+', []), epoch(16, 1, 1))],
+    script: /The group subscribes to the pattern "order\.\+"\.$/,
+    nearMiss: [connectionOnPort('worker', 0, joinByPattern(1, 1, 'order.+', []), epoch(6, 1, 1))],
+  },
+  {
+    code: 'assignment-empty',
+    about: 'a member that had partitions, and has left',
+    trigger: [connectionOnPort('worker', 0, epoch(1, 0, 1, [0]), epoch(2, 1, 2, []), epoch(20, -1, -1))],
+    script: /^notice: Group "billing" had no partition .* in group "billing" by the latest rebalance\./,
+    nearMiss: [connectionOnPort('worker', 0, epoch(1, 0, 1, [0]), epoch(20, -1, -1))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'rebalances before and after the loop are not counted, and end the stable time',
+    trigger: [loop, connectionOnPort('other', 1, join(0, 1, 'b'), ofMember('b', join(1073, 8, 'b')), heartbeat(1200, 'b'))],
+    script: /^problem: Group "billing" rebalanced 3 times in 13 s .* The group was then stable for 1 min\.$/,
+    nearMiss: [connectionOnPort('other', 1, join(0, 1, 'b'), ofMember('b', join(1073, 8, 'b')), heartbeat(1200, 'b'))],
+  },
+  {
+    code: 'group-started-over',
+    about: 'only members that left before the last rebalance are counted',
+    trigger: [...deployment(6), connectionOnPort('worker-0', 10, leave(2.5, 'm0')), connectionOnPort('worker-1', 11, leave(30, 'm1'))],
+    script: /in 5 s, while 6 members joined and 1 left\./,
+    nearMiss: [...deployment(5), connectionOnPort('worker-0', 10, leave(2.5, 'm0'))],
   },
   {
     code: 'assignment-mismatch',
@@ -187,7 +348,7 @@ export const groupScenes: readonly Scene[] = [
     trigger: [
       connectionOnPort('worker', 0, join(1, 1), leave(6, 'member-1', 'poll timeout'), join(7, 3), leave(12), join(13, 5), heartbeat(73)),
     ],
-    script: /twice\. .* The consumer gave the reason "poll timeout"\. The group has been stable for 1 min since then\.$/,
+    script: /twice\. .* The consumer gave the reason "poll timeout"\. The group was then stable for 1 min\.$/,
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
   },
   {
@@ -201,14 +362,14 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'a process crashes without leaving',
     trigger: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`))),
-    script: /probably keeps restarting\.$/,
+    script: /dropped out and rejoined twice\. .* probably keeps restarting\.$/,
     nearMiss: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`), heartbeat(130, `m${n}`))),
   },
   {
     code: 'group-unsettled',
     about: 'sessions expire',
     trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a', 25), join(2, 3, 'b'), heartbeat(50, 'b', 25), join(51, 5, 'c'))],
-    script: /removed by the coordinator/,
+    script: /"worker" on 10.0.0.9 was removed and rejoined twice\. .* removed by the coordinator twice/,
     nearMiss: [
       connectionOnPort(
         'worker',
@@ -240,7 +401,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'a deployment of many members',
     trigger: deployment(6),
     script:
-      'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while 6 members joined and 0 left. Its members were clients "worker-0", "worker-1", "worker-2" and 3 more.',
+      'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while 6 members joined. Its members in the capture were clients "worker-0", "worker-1", "worker-2" and 3 more.',
     nearMiss: deployment(5),
   },
   {
@@ -248,7 +409,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'more members than partitions, not a cooperative handover',
     trigger: twoMembers(1),
     script:
-      'notice: Group "billing" has no partition for client "second" | No partition was assigned to client "second" in group "billing". The group has 2 members for 1 partition of topic "orders".',
+      'notice: Group "billing" has no partition for client "second" | No partition was assigned to client "second" in group "billing". The capture shows 2 members for 1 partition of topic "orders".',
     nearMiss: twoMembers(1, 1),
   },
   {
@@ -275,7 +436,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'clients-fenced',
     about: 'two processes with one client id, not a restart and then a timeout',
     trigger: [connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)), connectionOnPort('a', 1, initProducerId(2, 'pay'))],
-    script: /^problem: .* \| Several instances of client "a" on 10.0.0.9 use .* The broker fenced all but one of them/,
+    script: /^problem: .* \| Several instances of client "a" on 10.0.0.9 use .* The broker fenced at least one of them/,
     also: ['request-refused'],
     nearMiss: [
       connectionOnPort('a', 0, initProducerId(1, 'pay')),

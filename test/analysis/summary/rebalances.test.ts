@@ -5,7 +5,7 @@ import { summary } from '../../../src/index.ts';
 import { MAX_STORE_TEXT } from '../../../src/limits.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
-import { connectionOnPort, epoch, heartbeat, join, leaders, leave } from '../group-lab.ts';
+import { changed, connectionOnPort, epoch, heartbeat, join, joinByPattern, leaders, leave, ofMember, streamsEpoch } from '../group-lab.ts';
 import { captureOf, type ScriptedConnection, timeAt } from '../lab.ts';
 import { asStatic, rejoin, synced } from '../rebalance-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
@@ -45,6 +45,57 @@ test('KIP-848: an epoch keeps the subscription, and has the partitions that come
     { generation: 1, protocol: 'heartbeat', hasAllMembers: false, members: [{ ...member, outcome: 'joined' }] },
     { generation: 2, members: [{ ...member, outcome: 'rejoined' }] },
   ]);
+});
+
+test('KIP-848: a subscription by pattern is not one to nothing', async (t) => {
+  const connection = connectionOnPort('worker', 0, joinByPattern(0, 1, 'order.+', []), epoch(1, 1, 2, [0]));
+  const member = { topics: null, topicCount: null, topicPattern: 'order.+' };
+  const rows = await rebalancesIn([connection]);
+  t.like(rows, [{ members: [member] }, { members: [member] }]);
+  t.notRegex(JSON.stringify(rows.map((row) => redactRow(row, new Pseudonyms('key')))), /order/);
+});
+
+test('KIP-848: a new subscription holds in the next epoch, even if a revocation comes first', async (t) => {
+  const resubscribes = changed(epoch(1, 1, 1, []), { subscribedTopicNames: ['audit'] });
+  const rows = await rebalancesIn([connectionOnPort('worker', 0, epoch(0, 0, 1, [0]), resubscribes, epoch(2, 1, 2))]);
+  t.like(rows, [{ members: [{ topics: ['orders'] }] }, { members: [{ topics: ['audit'] }] }]);
+});
+
+for (const [when, at] of [
+  ['before', 2],
+  ['after', 4],
+] as const) {
+  test(`a classic member of a consumer group shares the epoch of the others, if it joins ${when} they reach it`, async (t) => {
+    const rows = await rebalancesIn([
+      connectionOnPort('new', 0, epoch(0, 0, 1, [0]), epoch(3, 1, 2)),
+      connectionOnPort('old', 1, changed(join(at, 2, 'b'), {}, { leader: '' }), leave(5, 'b')),
+      connectionOnPort('later', 2, ofMember('c', epoch(6, 0, 3))),
+    ]);
+    t.like(rows, [{ generation: 1 }, { generation: 2, protocol: 'heartbeat', assignor: null }, { generation: 3 }]);
+    const outcomes = rows.map(({ members }) => members.map(({ clientId, outcome }) => `${clientId} ${outcome}`).sort());
+    t.deepEqual(outcomes, [['new joined'], ['new rejoined', 'old joined'], ['later joined', 'old left']]);
+  });
+}
+
+test('the tasks of a Streams group are partitions of its source topics, and a member that died is absent', async (t) => {
+  const rows = await rebalancesIn([
+    connectionOnPort('stays', 0, streamsEpoch(0, 'a', 0, 1, { tasks: [0] }), streamsEpoch(50, 'a', 1, 2, { tasks: [0, 1] })),
+    connectionOnPort('dies', 1, streamsEpoch(0, 'b', 0, 1, { tasks: [1] })),
+  ]);
+  t.like(rows[1]?.members, [
+    { clientId: 'stays', outcome: 'rejoined', topics: ['orders'], assignment: [{ topic: 'orders', partitions: [0, 1] }] },
+    { clientId: 'dies', outcome: 'absent' },
+  ]);
+});
+
+test('the assignment of a Streams member is unknown without the topology', async (t) => {
+  const rows = await rebalancesIn([connectionOnPort('app', 0, streamsEpoch(0, 'a', 1, 2, { tasks: [0] }))]);
+  t.like(rows, [{ members: [{ topics: null, assignment: null }] }]);
+});
+
+test('the members of a share group have subscriptions and assignments', async (t) => {
+  const rows = await rebalancesIn([connectionOnPort('worker', 0, { ...epoch(0, 0, 1, [0]), api: 76, version: 1 }, leaders(1, 1))]);
+  t.like(rows, [{ members: [{ outcome: 'joined', topics: ['orders'], assignment: [{ topic: 'orders', partitions: [0] }] }] }]);
 });
 
 test('a group that begins anew has two rebalances of one generation', async (t) => {

@@ -1,8 +1,9 @@
 import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { JOIN_GROUP, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
+import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
@@ -10,12 +11,14 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { type Participant, PENDING } from '../../model/participants.ts';
 import type { Server } from '../../model/server.ts';
-import { wouldShow } from '../coverage.ts';
+import { wouldShow, wouldShowResponse } from '../coverage.ts';
 
 /** Requests within this time of each other count as simultaneous. */
 const SIMULTANEOUS_MILLIS = 1000;
 /** The time allowed for a SyncGroup. A leader may refresh its metadata before it computes the assignment. */
 const SYNC_MILLIS = 5000;
+
+const classicApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
 /** A classic group has no members before this generation. */
 export const FIRST_GENERATION = 1;
@@ -26,10 +29,13 @@ export interface Rebalance {
   readonly server: Server;
   /** Null if it had not completed when the capture ended. */
   readonly generation: number | null;
+  /** A leader computed the assignment. That is not so in a consumer group, even if it has classic members. */
   readonly isClassic: boolean;
   readonly first: PacketPosition;
   /** When the coordinator stopped waiting for joins. */
   readonly joinedAt: Instant;
+  /** When the leader got the response to its SyncGroup, or gave up waiting for it; null if the capture doesn't show that. */
+  readonly syncedAt: Instant | null;
   readonly last: Instant;
   readonly participants: readonly Participant[];
   /** The group leader. Its JoinGroup response lists all members, so if it is known, `participants` is complete. */
@@ -66,11 +72,15 @@ type Generation = NonEmpty<Participant>;
 
 /** Groups participants by coordinator, generation and leader. A deleted group restarts its generation numbers, under another leader. */
 function generationsOf(cluster: Cluster, participants: readonly Participant[]): Generation[] {
-  return [...indexed(participants, ({ origin }) => brokerAt(cluster, origin.server)).values()]
+  // A member that went on after a JoinGroup without a response no longer waits for that.
+  const current = participants.filter(
+    ({ generation, member, join }) => generation !== PENDING || !(member && join && isAfter(member.steadySince, join.first)),
+  );
+  return [...indexed(current, ({ origin }) => brokerAt(cluster, origin.server)).values()]
     .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
     .flatMap((same) => {
       const leaderId = same.find((each) => each.leaderId)?.leaderId;
-      return [...indexed(same, (each) => each.leaderId ?? leaderId).values()];
+      return [...indexed(same, (each) => each.leaderId || leaderId).values()];
     });
 }
 
@@ -82,16 +92,16 @@ function buildRebalance(
 ): Rebalance {
   const [{ generation, origin }] = participants;
   const isPending = generation === PENDING;
-  const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
+  const isClassic = participants.every((each) => classicApis.has(each.origin.apiKey) && each.leaderId !== '');
   // A member that is not the leader may repeat its JoinGroup after the rebalance.
   const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
   const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
   const joinedAt = isPending ? (cluster.capture.end ?? last) : isClassic ? origin.last : last;
   const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
 
-  const isLate = ({ join }: Participant) => {
-    if (join === undefined || isPending) return false;
-    if (!isClassic) return elapsed(join.first, join.last) >= SIMULTANEOUS_MILLIS;
+  const isLate = ({ join, isNew, revocationMillis = 0 }: Participant) => {
+    if (join === undefined || isPending || isNew) return false;
+    if (!isClassic) return revocationMillis >= SIMULTANEOUS_MILLIS;
     return (
       generation > FIRST_GENERATION &&
       elapsed(first, join.first) >= SIMULTANEOUS_MILLIS &&
@@ -108,15 +118,25 @@ function buildRebalance(
   };
   const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= SIMULTANEOUS_MILLIS;
   const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
-  const earlier = isClassic && previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
+  const earlier = previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
   const retained = hasWaited ? retainedMembers(cluster, participants, first, joinedAt) : [];
   const absent = hasWaited ? [...retained, ...earlier.filter(isAbsent)] : [];
   const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.origin.first, joinedAt) >= 0);
 
   const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(cluster, each) ? (each.member ?? []) : []));
-  const times = { first, joinedAt, last: isPending ? joinedAt : last };
+  const syncedAt = leader ? syncWaitEnd(cluster, leader) : null;
+  const times = { first, joinedAt, syncedAt, last: isPending ? joinedAt : syncedAt && elapsed(last, syncedAt) > 0 ? syncedAt : last };
   const members = { participants, leader, late, absent, retained, left, unsynced };
   return { group, server: origin.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
+}
+
+function syncWaitEnd(cluster: Cluster, { sync, member }: Participant): Instant | null {
+  if (sync === undefined || member === undefined) return null;
+  if (sync.last !== sync.first) return sync.last;
+  const end = connectionOf(cluster, sync)?.ended ?? cluster.capture.end;
+  // A leader that went on without closing the connection got a response, which the capture missed.
+  const wentOn = isAfter(member.latest.first, sync.first) && elapsed(member.latest.first, end) > 0;
+  return wentOn || !wouldShowResponse(cluster, sync, end) ? null : end;
 }
 
 /**

@@ -1,15 +1,18 @@
-import { sumOf } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
-import { type Membership, memberships } from '../../entities/memberships.ts';
+import { failuresOf } from '../../entities/failures.ts';
+import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import { elapsed, isAfter } from '../../instants.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import type { Member } from '../../model/members.ts';
+import { lastingStatuses } from '../../inference/groups/streams.ts';
+import { elapsed, isAfter, spanOf } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member, Status } from '../../model/members.ts';
 import { groupFields } from './shared/group-findings.ts';
 
 /**
@@ -18,19 +21,59 @@ import { groupFields } from './shared/group-findings.ts';
  */
 const HANDOVER_MILLIS = 12_000;
 
+/** A status that a member still gets in its next heartbeat. */
+const LASTING_MILLIS = 5000;
+
+interface Explanation {
+  readonly cause: string;
+  readonly action: string;
+}
+
+/** The statuses with which the coordinator of a Streams group assigns no tasks (KIP-1071). */
+const blockingStatuses = new Map<string, Explanation>([
+  [
+    'MISSING_SOURCE_TOPICS',
+    {
+      cause: 'a source topic is missing',
+      action: 'Correct the name of the source topic, or create it. The coordinator then creates the internal topics.',
+    },
+  ],
+  [
+    'INCORRECTLY_PARTITIONED_TOPICS',
+    {
+      cause: 'topics have the wrong number of partitions',
+      action:
+        'Topics that are joined need the same number of partitions, and so do a changelog topic and its source. Repartition one side.',
+    },
+  ],
+  [
+    'MISSING_INTERNAL_TOPICS',
+    {
+      cause: 'internal topics are missing',
+      action: 'The coordinator creates them for the application. Check that the application may create topics, and its replication.factor.',
+    },
+  ],
+  ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],
+]);
+
+const failuresByClient = derived((cluster) => indexed(failuresOf(cluster), ({ origin }) => origin.client));
+
 interface IdleMembers {
   readonly idle: readonly [Member, ...Member[]];
   /** The size of the group when the last idle member got its empty assignment. */
   readonly memberCount: number;
   /** The total over all subscribed topics; NaN if unknown. */
   readonly partitionCount: number;
+  readonly pattern: string | undefined;
 }
 
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',
   docs: {
     title: 'Consumer without partitions',
-    what: 'A member of a consumer group was assigned no partition. It receives no records, and no error either.',
+    what:
+      'A member of a group was assigned no partition. It receives no records, and no error either. ' +
+      'In a Streams group, the finding quotes the status with which the coordinator explains that.',
     routineWhen: 'The member is meant as a standby.',
     action:
       'Run fewer members, since each partition goes to only one of them. Add partitions only if the order within a key does not matter ' +
@@ -40,11 +83,51 @@ export const assignmentEmpty: Rule = {
   *find(cluster) {
     for (const membership of memberships(cluster).values()) {
       const topics = [...(topicsByGroup(cluster).get(membership.group) ?? [])];
-      const found = topics.length === 0 ? null : detect(cluster, membership, topics);
+      const [first, ...others] = membership.members.filter((member) => blockingStatus(member) !== undefined);
+      if (first !== undefined) yield describeStatus(cluster, membership, [first, ...others]);
+      const found = first === undefined ? detect(cluster, membership, topics) : null;
       if (found !== null) yield describe(cluster, membership, topics, found);
     }
   },
 };
+
+function blockingStatus(member: Member): Status | undefined {
+  return member.assignment?.partitions ? undefined : lastingStatuses(member).find(({ name }) => blockingStatuses.has(name));
+}
+
+/** A finding for the members of a Streams group whose coordinator said, in their last heartbeat, why it assigns no tasks. */
+function describeStatus(cluster: Cluster, membership: Membership, members: NonEmpty<Member>): Finding {
+  const { group } = membership;
+  const { name, detail, since } = blockingStatus(members[0]) as Status;
+  const { cause, action } = blockingStatuses.get(name) as Explanation;
+  const blocked = members.filter((member) => blockingStatus(member)?.name === name);
+  const clients = unique(blocked, ({ latest }) => latest.client);
+  const { first, last } = spanOf([since.last, ...blocked.map(({ latest }) => latest.last)]);
+  const hasRecovered = membership.members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
+  const unknownTopics = clients
+    .flatMap((client) => failuresByClient(cluster).get(client) ?? [])
+    .filter(({ code }) => code === UNKNOWN_TOPIC);
+  return {
+    title: message`${name === 'STALE_TOPOLOGY' ? 'a member of ' : ''}Streams ${say.group(group)} got no tasks because ${plain(cause)}`,
+    text: [
+      message`the coordinator gave ${say.listed(blocked.map((each) => memberName(cluster, each)))} the status ${plain(name)}`,
+      message`it said ${say.quoted(detail)}`,
+      hasRecovered && message`another member got tasks later`,
+    ],
+    action,
+    about: { groups: [group], clients, topics: unknownTopics.flatMap(({ topic }) => topic ?? []) },
+    count: blocked.length,
+    first,
+    last,
+    ...sentBy(since),
+    ...groupFields(membership, since.first),
+    harm:
+      hasRecovered || elapsed(first, last) < LASTING_MILLIS
+        ? null
+        : { kind: 'blocked', clients: blocked.length, millis: elapsed(first, last) },
+    subjects: [group, ...unknownTopics],
+  };
+}
 
 function detect(cluster: Cluster, membership: Membership, topics: readonly Topic[]): IdleMembers | null {
   const members = membership.members.filter(({ generation }) => generation > 0);
@@ -52,29 +135,32 @@ function detect(cluster: Cluster, membership: Membership, topics: readonly Topic
     ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(cluster, latest, assignment.since, latest.last),
   );
   const since = empty.at(-1)?.assignment?.since;
-  if (since === undefined) return null;
-  const partitionCount = sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN);
+  const pattern = empty.map((member) => cluster.groups.participants.of(member)?.pattern).find(Boolean);
+  if (since === undefined || (topics.length === 0 && pattern === undefined)) return null;
+  // The capture shows only those matches of a pattern that were assigned.
+  const partitionCount = pattern === undefined ? sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN) : Number.NaN;
   const memberCount = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
   const [first, ...others] = empty.filter((member) => idleMillis(member) > (memberCount > partitionCount ? 0 : HANDOVER_MILLIS));
-  return first === undefined ? null : { idle: [first, ...others], memberCount, partitionCount };
+  return first === undefined ? null : { idle: [first, ...others], memberCount, partitionCount, pattern };
 }
 
 function describe(
   cluster: Cluster,
   membership: Membership,
   topics: readonly Topic[],
-  { idle, memberCount, partitionCount }: IdleMembers,
+  { idle, memberCount, partitionCount, pattern }: IdleMembers,
 ): Finding {
   const { group } = membership;
   const [member] = idle;
   const who = idle.length === 1 ? say.client(member.latest.client) : say.counted(idle.length, 'member');
+  const when = idle.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
   return {
-    title: message`${say.group(group)} has no partition for ${who}`,
+    title: message`${say.group(group)} ${idle.every((each) => isGone(cluster, each)) ? 'had' : 'has'} no partition for ${who}`,
     text: [
-      message`no partition was assigned to ${say.listed(idle.map((each) => memberName(cluster, each)))} in ${say.group(group)}`,
+      message`no partition was assigned to ${say.listed(idle.map((each) => memberName(cluster, each)))} in ${say.group(group)}${when}`,
       memberCount > partitionCount
-        ? message`the group has ${memberCount} members for ${say.counted(partitionCount, 'partition')} of ${say.topics(topics)}`
-        : message`the group subscribes to ${say.topics(topics)}`,
+        ? message`the capture shows ${memberCount} members for ${say.counted(partitionCount, 'partition')} of ${say.topics(topics)}`
+        : message`the group subscribes to ${pattern === undefined ? say.topics(topics) : message`the pattern ${say.quoted(pattern)}`}`,
     ],
     about: { groups: [group], topics, clients: idle.map(({ latest }) => latest.client) },
     count: idle.length,

@@ -29,7 +29,7 @@ export const clientsFenced: Rule = {
       const users = say.listed(clients.map(say.clientOnHost));
       const errors = unique(fencings, (each) => each.errorCode);
       const count = sumOf(fencings, (each) => each.count);
-      const whom = clients.length === 1 ? message`all but one of them` : say.listed(fenced.map(say.clientOnHost));
+      const whom = clients.length === 1 ? message`at least one of them` : say.listed(fenced.map(say.clientOnHost));
       yield {
         title: message`several clients use the same ${sharedId}`,
         text: [

@@ -1,6 +1,6 @@
 import { type Message, message } from '../../../../contract/message.ts';
 import type { Group } from '../../../entities/groups.ts';
-import type { Membership } from '../../../entities/memberships.ts';
+import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { aboutResource, type Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -18,6 +18,6 @@ export function groupFields(
 }
 
 /** `group "billing" rebalanced 3 times in 2 min` */
-export function rebalanced(group: Group, { count, first, last }: NonNullable<Membership['rebalances']>): Message {
+export function rebalanced(group: Group, { count, first, last }: CountedSpan): Message {
   return message`${say.group(group)} rebalanced ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
 }

@@ -1,0 +1,89 @@
+import { indexed, lastWhere } from '../../../base/collections.ts';
+import { assignedPartitions } from '../../entities/assignments.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import { interned } from '../../entities/interned.ts';
+import { membersOf } from '../../entities/memberships.ts';
+import type { Partition } from '../../entities/topics.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { wouldShow } from '../coverage.ts';
+import { type Rebalance, rebalancesOf } from './rebalances.ts';
+
+/** The capture sees a heartbeat a little before or after the coordinator does. */
+const TOLERANCE_MILLIS = 1000;
+
+/** A member that stopped sending heartbeats without leaving, and the rebalance in which the others went on without it. */
+export interface Expiry {
+  readonly member: Member;
+  readonly rebalance: Rebalance;
+  /** The partitions that it kept until then; empty if the capture doesn't show them. */
+  readonly partitions: readonly Partition[];
+}
+
+/**
+ * The members that the coordinator removed after their session timeout, by rebalance. No message states that. Members that a rebalance
+ * waited for are not included: they are in its `absent`.
+ */
+export const expiriesOf = derived((cluster): ReadonlyMap<Rebalance, readonly Expiry[]> => {
+  const completed = rebalancesOf(cluster).filter(({ generation }) => generation !== null);
+  const absent = new Set(rebalancesOf(cluster).flatMap((rebalance) => rebalance.absent));
+  const expiries = [...indexed(completed, ({ group }) => group)].flatMap(([group, rebalances]) => {
+    const silent = membersOf(cluster, group).filter((member) => isSilentIn(member, rebalances.at(-1)) && !absent.has(member));
+    return expiriesIn(cluster, silent, rebalances);
+  });
+  const byRebalance = indexed(expiries, ({ rebalance }) => rebalance);
+  return new Map(Array.from(byRebalance, ([rebalance, all]) => [rebalance, certainAmong(cluster, rebalance, all)]));
+});
+
+function isSilentIn({ end, generation, latest }: Member, rebalance: Rebalance | undefined): boolean {
+  if (rebalance === undefined || end !== null) return false;
+  return generation > 0 && generation < (rebalance.generation ?? 0) && isAfter(rebalance.first, latest.last);
+}
+
+/**
+ * In a consumer or Streams group the broker sets the session timeout, so the proof is that another member got the partitions. Otherwise it
+ * is the first rebalance after the session timeout. That includes share groups, whose members may share partitions.
+ */
+function expiriesIn(cluster: Cluster, silent: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
+  const expiries = new Map<Member, Expiry>();
+  const owners = new Map<Partition, Omit<Expiry, 'rebalance'>[]>();
+  const latestFirst = rebalances.toReversed();
+  for (const member of silent) {
+    const participant = member.protocol === 'share' ? undefined : cluster.groups.participants.of(member);
+    const partitions = participant ? assignedPartitions(cluster, participant) : [];
+    if (member.protocol !== 'classic' && partitions.length > 0) {
+      for (const partition of partitions) interned(owners, partition, () => []).push({ member, partitions });
+    } else if (member.assignment?.partitions !== 0) {
+      const rebalance = firstAfterTimeout(member, latestFirst);
+      if (rebalance !== undefined) expiries.set(member, { member, rebalance, partitions });
+    }
+  }
+  for (const rebalance of owners.size > 0 ? rebalances : [])
+    for (const partition of rebalance.participants.flatMap((each) => assignedPartitions(cluster, each))) {
+      const waiting = owners.get(partition) ?? [];
+      while (waiting[0] && isSilentIn(waiting[0].member, rebalance)) {
+        const owner = waiting.shift() as Omit<Expiry, 'rebalance'>;
+        if (!expiries.has(owner.member)) expiries.set(owner.member, { ...owner, rebalance });
+      }
+    }
+  return [...expiries.values()];
+}
+
+function firstAfterTimeout(member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
+  const { latest, sessionTimeoutMillis } = member;
+  const rebalance = lastWhere(latestFirst, ({ first }) => elapsed(latest.last, first) >= sessionTimeoutMillis - TOLERANCE_MILLIS);
+  // A classic group forms no generation while it still counts on a member.
+  const isNext = !rebalance?.isClassic || rebalance.generation === member.generation + 1;
+  return isNext && isSilentIn(member, rebalance) ? rebalance : undefined;
+}
+
+function certainAmong(cluster: Cluster, { participants, server, first }: Rebalance, expiries: readonly Expiry[]): Expiry[] {
+  // Without a member that was there before, the group may have been empty for any time.
+  if (!participants.some(({ isNew }) => isNew === false)) return [];
+  const listed = new Set(participants.map(({ memberId }) => memberId));
+  return expiries.filter(({ member: { id, latest, hasLostCoordinator } }) => {
+    const hasSameCoordinator = !hasLostCoordinator && brokerAt(cluster, latest.server) === brokerAt(cluster, server);
+    return hasSameCoordinator && !listed.has(id) && wouldShow(cluster, latest, latest.last, first);
+  });
+}

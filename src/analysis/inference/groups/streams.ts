@@ -1,0 +1,38 @@
+import { METADATA } from '../../../protocol/schema/api-keys.ts';
+import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
+import type { Failure } from '../../entities/failures.ts';
+import { interned } from '../../entities/interned.ts';
+import { elapsed } from '../../instants.ts';
+import type { Client } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Subtopology } from '../../model/groups.ts';
+import type { Member, Status } from '../../model/members.ts';
+
+/** A new application gets some statuses until its internal topics exist, which takes one or two heartbeats of 5 s. */
+const STARTUP_MILLIS = 12_000;
+const startupStatuses = new Set(['MISSING_INTERNAL_TOPICS', 'ASSIGNMENT_DELAYED']);
+
+/** The statuses that a member of a Streams group still had at its last heartbeat, except those of a normal start. */
+export function lastingStatuses({ statuses, latest }: Member): Status[] {
+  return statuses.filter(({ name, since }) => !startupStatuses.has(name) || elapsed(since.last, latest.last) > STARTUP_MILLIS);
+}
+
+const internalTopicsByClient = derived(({ groups }) => {
+  const byTopology = new Map<readonly Subtopology[], Set<string>>();
+  const byClient = new Map<Client, Set<ReadonlySet<string>>>();
+  for (const { groupId, latest, protocol } of groups.members()) {
+    const topology = protocol === 'streams' ? groups.topologies.get(latest.server, groupId) : undefined;
+    const topics = topology && interned(byTopology, topology, () => new Set(topology.flatMap(({ internalTopics }) => internalTopics)));
+    if (topics) interned(byClient, latest.client, () => new Set()).add(topics);
+  }
+  return byClient;
+});
+
+/**
+ * Whether a member of a Streams group asked for a repartition or changelog topic that doesn't exist. The coordinator creates these once the
+ * source topics exist, and reports in a status if it can't (KIP-1071).
+ */
+export function isForAwaitedInternalTopic(cluster: Cluster, { code, origin, topic }: Failure): boolean {
+  if (code !== UNKNOWN_TOPIC || origin.apiKey !== METADATA || topic === null) return false;
+  return [...(internalTopicsByClient(cluster).get(origin.client) ?? [])].some((topics) => topics.has(topic.name));
+}

@@ -1,0 +1,166 @@
+import { sumOf } from '../../base/collections.ts';
+import type { Bodies } from '../../protocol/decode/views.ts';
+import { codeName, streamsStatuses } from '../../protocol/schema/enums.ts';
+import { elapsed } from '../instants.ts';
+import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Groups, Subtopology } from '../model/groups.ts';
+import type { Member } from '../model/members.ts';
+import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
+import { readAssignment, readError, readInstanceId } from './members.ts';
+import type { ReadExchange, Reader } from './reader.ts';
+
+/** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
+export const heartbeats: Reader = {
+  ConsumerGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'consumer'),
+  ShareGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'share'),
+  StreamsGroupHeartbeat: streamsHeartbeat,
+};
+
+type Heartbeat = ReadExchange<`${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`>;
+
+/** What a heartbeat and its response say. Either side sends only the fields that changed (KIP-848). */
+interface Changes {
+  readonly subscribed: Subscribed;
+  /** The partitions that the member says it has, and those that the coordinator gives it. */
+  readonly owned?: Assignment | undefined;
+  readonly given: Assignment | undefined;
+  /** The number of partitions or tasks given. It is known even if the topics of the tasks are not. */
+  readonly givenCount: number | undefined;
+}
+
+/** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. Returns null unless it is in the group afterwards. */
+function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['protocol'], changes: Changes): Member | null {
+  const { origin, request, response } = exchange;
+  const memberId = request?.memberId || response?.memberId;
+  if (request === null || !memberId) return null;
+  const { groupId, memberEpoch } = request;
+  const nextEpoch = response?.errorCode === 0 ? response.memberEpoch : memberEpoch;
+  if (nextEpoch === 0 && memberEpoch === 0) return null;
+  const { instanceId = null, rebalanceTimeoutMs = -1 } = 'instanceId' in request ? request : {};
+  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(origin, groupId, instanceId) : undefined;
+  // A new member raises the group's epoch; a static member that rejoins doesn't.
+  const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
+  if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
+  const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
+  member.protocol = protocol;
+  readInstanceId(groups, member, instanceId, response);
+  readError(groups, member, response);
+  if (memberEpoch < 0 && !response?.errorCode) groups.ended(member, 'left');
+  if (member.end !== null || memberEpoch < 0) return null;
+  if (rebalanceTimeoutMs > 0) member.pollIntervalMillis = rebalanceTimeoutMs;
+  readChanges(groups, member, { origin, memberEpoch, isWithoutRebalance }, changes);
+  return member;
+}
+
+function readChanges(
+  groups: Groups,
+  member: Member,
+  { origin, memberEpoch, isWithoutRebalance }: { origin: Origin; memberEpoch: number; isWithoutRebalance: boolean },
+  { subscribed, owned, given, givenCount }: Changes,
+): void {
+  const { participants, resubscriptions } = groups;
+  const { revocation } = member;
+  for (const topic of subscribed.topics ?? []) groups.consumes(member, topic);
+  if (Object.keys(subscribed).length > 0) resubscriptions.set(member, { ...resubscriptions.get(member), ...subscribed });
+  const isNextEpoch = member.generation > memberEpoch;
+  if (givenCount === undefined && !isNextEpoch) return;
+  const before = participants.of({ ...member, generation: memberEpoch });
+  const learned = participants.learned.bind(participants, origin, member.groupId, member.generation, member.id);
+  if (isNextEpoch) {
+    const { topics, pattern, assignors } = { ...before, ...resubscriptions.get(member) };
+    learned({
+      member,
+      isNew: memberEpoch === 0,
+      isWithoutRebalance,
+      join: { ...origin, first: (revocation ?? origin).first },
+      revocationMillis: revocation ? elapsed(revocation.last, origin.first) : undefined,
+      // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
+      topics: pattern && topics?.length === 0 ? undefined : topics,
+      pattern: pattern || undefined,
+      assignors,
+      assignment: givenCount === undefined ? (owned ?? before?.assignment) : given,
+    });
+    resubscriptions.delete(member);
+    member.revocation = null;
+  } else if (givenCount !== undefined && givenCount < (member.assignment?.partitions ?? 0)) member.revocation = origin;
+  // Partitions that other members have released are assigned without a new epoch.
+  else if (before !== undefined && revocation === null) learned({ assignment: given });
+  if (givenCount !== undefined) readAssignment(groups, member, given ?? [], givenCount);
+}
+
+function consumerHeartbeat(
+  exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat'>,
+  groups: Groups,
+  protocol: 'consumer' | 'share',
+): void {
+  const { request, response } = exchange;
+  if (request === null) return;
+  const { subscribedTopicNames: topics } = request;
+  const { subscribedTopicRegex: pattern = null, serverAssignor, topicPartitions } = 'serverAssignor' in request ? request : {};
+  const given = assignmentById(response?.assignment?.topicPartitions);
+  readHeartbeat(exchange, groups, protocol, {
+    // An empty pattern removes the pattern.
+    subscribed: { ...(topics && { topics }), ...(pattern !== null && { pattern }), ...(serverAssignor && { assignors: [serverAssignor] }) },
+    owned: assignmentById(topicPartitions),
+    given,
+    givenCount: given && countPartitions(given),
+  });
+}
+
+function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, cluster: Cluster): void {
+  const { origin, request, response } = exchange;
+  const { groups } = cluster;
+  if (request === null) return;
+  const isAccepted = response?.errorCode === 0;
+  const sent = isAccepted ? request.topology?.subtopologies.map(subtopologyOf) : undefined;
+  if (sent) groups.topologies.set(origin.server, request.groupId, sent);
+  const pattern = sent?.flatMap(({ patterns }) => patterns).join('|');
+  const tasks = isAccepted ? response.activeTasks : null;
+  const member = readHeartbeat(exchange, groups, 'streams', {
+    subscribed: sent ? { topics: sent.flatMap(({ sources }) => sources), pattern } : {},
+    given: tasks ? partitionsOfTasks(cluster, origin, request.groupId, tasks) : undefined,
+    givenCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,
+  });
+  // The coordinator repeats a status in each response for as long as it holds.
+  const statuses = response?.status?.map((each) => ({ name: codeName(streamsStatuses, each.statusCode), detail: each.statusDetail }));
+  if (member !== null && isAccepted) groups.reported(member, statuses ?? []);
+}
+
+function subtopologyOf(sent: NonNullable<Bodies['StreamsGroupHeartbeatRequest']['topology']>['subtopologies'][number]): Subtopology {
+  const repartitioned = sent.repartitionSourceTopics.map(({ name }) => name);
+  return {
+    id: sent.subtopologyId,
+    sources: [...sent.sourceTopics, ...repartitioned],
+    patterns: [...sent.sourceTopicRegex],
+    internalTopics: [...repartitioned, ...sent.stateChangelogTopics.map(({ name }) => name)],
+  };
+}
+
+/** The partitions that tasks read; undefined if the capture doesn't show all their topics. */
+function partitionsOfTasks(
+  { groups, topics }: Cluster,
+  { server }: Origin,
+  groupId: string,
+  tasks: readonly { subtopologyId: string; partitions: number[] }[],
+): Assignment | undefined {
+  const topology = new Map(groups.topologies.get(server, groupId)?.map((each) => [each.id, each]));
+  const assignment: Assignment[number][] = [];
+  for (const { subtopologyId, partitions } of tasks) {
+    const subtopology = topology.get(subtopologyId);
+    if (subtopology === undefined || subtopology.patterns.length > 0) return undefined;
+    // A subtopology has as many tasks as its largest source has partitions.
+    const isMerged = subtopology.sources.length > 1;
+    for (const topic of subtopology.sources) {
+      const count = (isMerged && topics.partitionCount(topic, server)) || Infinity;
+      assignment.push({ topic, partitions: partitions.filter((index) => index < count) });
+    }
+    // A response that repeats a subtopology must not multiply its topics.
+    topology.delete(subtopologyId);
+  }
+  return assignment;
+}
+
+function assignmentById(topics: readonly { topicId: string; partitions: number[] }[] | null | undefined): Assignment | undefined {
+  return topics?.map(({ topicId, partitions }) => ({ topic: topicId, partitions: partitions.slice() }));
+}
