@@ -5,7 +5,19 @@ import { type ProfileRow, type ReadSettings, summary } from '../../../src/index.
 import { pcapFile } from '../../helpers/packets.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, join, leave, range, sync } from '../group-lab.ts';
+import {
+  changed,
+  connectionOnPort,
+  endTxn,
+  epoch,
+  heartbeat,
+  initProducerId,
+  join,
+  leave,
+  range,
+  streamsEpoch,
+  sync,
+} from '../group-lab.ts';
 import {
   apiVersions,
   captureOf,
@@ -17,6 +29,7 @@ import {
   saslHandshake,
 } from '../lab.ts';
 import { batch, commit, fetch, legacyMessage, produce } from '../traffic-lab.ts';
+import * as transaction from '../transaction-lab.ts';
 
 async function profilesOf(connections: readonly ScriptedConnection[], settings: ReadSettings = {}): Promise<ProfileRow[]> {
   return (await summary(captureOf(...connections), settings)).filter((row) => row.type === 'profile');
@@ -279,6 +292,67 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
     /record format v0, which has no timestamps/,
   ],
   'a producer without acks': [[app(1, write(0, { acks: 0 }), write(1, { acks: 0 }))], ['no-acks'], /no response confirms them/],
+  'a producer with several values of acks': [[app(1, write(0, { acks: 0 }), write(1))], ['no-acks'], /no response confirms some of them/],
+  'a producer that repeats a sequence number': [
+    [
+      app(
+        1,
+        range(3).map((n) => write(n, {}, [batch(1, { producerId: 7, sequence: 0 })])),
+      ),
+    ],
+    [],
+    /1 record .*; 2 more repeated a sequence number, so the broker acknowledged them without writing them/,
+  ],
+  'a producer that asks for its id before the brokers': [
+    [closed(app(1, initProducerId(0, ''), brokers(1), write(2))), app(2, initProducerId(5, ''), brokers(6), write(7))],
+    ['restarted'],
+    /Started twice/,
+  ],
+  'a producer that may have moved to another broker': [
+    [app(1, brokers(0, 3), write(1)), { ...until(70), client: '10.0.0.8:40000' }],
+    ['silent'],
+    /Sent nothing to the captured brokers in the last 69 s/,
+  ],
+  'a member that commits only for another topic': [
+    [closed(app(1, joined(0), read(1, 0), commit(1.5, 'billing', { 'audit-0': { committedOffset: 1 } }), leave(2)))],
+    ['ended'],
+    /10 records/,
+    /commit/,
+  ],
+  'a member that lost its partitions': [
+    [app(1, joined(0), sync(1, 'member-1', []), beats(1, 16))],
+    ['stopped-early'],
+    /the capture shows no Fetch/,
+    /assigned no partition/,
+  ],
+  'a member that was removed before it could leave': [
+    [
+      closed(
+        app(
+          1,
+          joined(0),
+          read(1, 0),
+          committed(2),
+          changed(leave(3), {}, { members: [{ memberId: 'member-1', groupInstanceId: null, errorCode: 25 }] }),
+        ),
+      ),
+    ],
+    ['ended'],
+    /Was removed from its group once; closed its connection/,
+    /left/i,
+  ],
+  'a member whose leaving heartbeat is refused': [
+    [closed(app(1, epoch(0, 0, 1, [0]), read(1, 0), committed(2), changed(epoch(3, -1, -1), {}, { errorCode: 16 })))],
+    ['ended'],
+    /Closed its connection/,
+    /left/i,
+  ],
+  'a Streams member that is told to shut down': [
+    [app(1, streamsEpoch(0, 'a', 0, 1, { tasks: [0], status: 5 }), streamsEpoch(5, 'a', 1, 1, { status: 4 }))],
+    ['errors'],
+    /Its Streams group reported SHUTDOWN_APPLICATION \("See topic orders"\)\./,
+    /DELAYED/,
+  ],
   'a producer that went silent': [[app(1, write(0)), until(70)], ['silent'], /Sent nothing in the last 70 s of the capture/],
   'a producer that followed a leader change': [
     [app(1, produce(0, { 'orders-0': { records: [batch(1)], errorCode: 6 } }), write(1))],
@@ -295,6 +369,27 @@ for (const [name, [connections, unusual, script, never = /^$/]] of Object.entrie
   });
 }
 
+test('a profile says that records usually wait for fetch.min.bytes, unless all do', async (t) => {
+  const textOf = async (lastTakes: number) =>
+    (
+      await profileOf(
+        app(
+          1,
+          every(0.6, (at, n) => read(at, 10 * n, { takes: n === 5 ? lastTakes : 0.502, fields: { minBytes: 1e6 } })),
+        ),
+      )
+    ).text;
+  t.regex(await textOf(0.502), /records come only when/);
+  t.regex(await textOf(0.1), /records usually come only when/);
+});
+
+test('a profile has the aborted records that a consumer got with read_uncommitted', async (t) => {
+  const readAfter = (end: ScriptedExchange) => profileOf(transaction.job(transaction.write(0, 0), end), app(1, read(5, 0)));
+  const [aborted, committed] = [await readAfter(transaction.abort(1)), await readAfter(transaction.commit(1))];
+  t.regex(aborted.text, /10 records .*, 3 of them aborted\./);
+  t.deepEqual([aborted.unusual, committed.unusual], [['aborts'], []]);
+});
+
 test('a profile claims no missing commit where packets of the coordinator are missing', async (t) => {
   const capture = captureOf(closed(app(1, joined(0), read(1, 0), committed(2), heartbeat(3), leave(4))));
   const packets = packetsOfPcap(capture);
@@ -309,7 +404,7 @@ test("a profile doesn't blame the broker for a firewall's reset", async (t) => {
   const packets = packetsOfPcap(gunzipSync(readFileSync('test/data/network/idle-reset-at-client.pcap.gz')));
   // Packet 202 begins the client's next connection.
   const [profile] = (await summary(pcapFile(packets.slice(0, 201)))).filter((row) => row.type === 'profile');
-  t.regex(profile?.text ?? '', /Something in between reset its last connection/);
+  t.regex(profile?.text ?? '', /A firewall or proxy reset its last connection/);
 });
 
 function packetsOfPcap(file: Uint8Array) {

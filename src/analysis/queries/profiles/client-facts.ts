@@ -5,6 +5,8 @@ import { isRoutineError } from '../../../protocol/schema/error-table.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { committedOffsetsOf } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import { abortedRecordsRead } from '../../entities/producers.ts';
+import { shareDeliveriesIn, totalDeliveries } from '../../entities/shares.ts';
 import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
 import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { wouldShow } from '../../inference/coverage.ts';
@@ -12,6 +14,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Member } from '../../model/members.ts';
 import type { Commits, Profile } from '../../model/profiles.ts';
+import type { DeliveryCounts } from '../../model/shares.ts';
 
 /** How many of a client's largest topics are examined individually, for writes and for reads. Further topics count only in the sums. */
 export const LISTED_TOPICS = 1000;
@@ -26,6 +29,9 @@ export interface TopicUse {
 export interface TopicRead extends TopicUse {
   readonly group: string | null;
   readonly recordsAgain: number;
+  readonly recordsAborted: number;
+  /** Null unless the client reads the topic in a share group. */
+  readonly deliveries: DeliveryCounts | null;
   /** Null if the client sent no commit, but the capture might have missed one. */
   readonly commits: Pick<Commits, 'sent' | 'refused'> | null;
 }
@@ -49,6 +55,7 @@ export interface ClientFacts {
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
 const departuresByClient = derived((cluster) => indexed(departuresWithoutLeaving(cluster), ({ member }) => member.latest.client));
 const failuresByClient = derived((cluster) => indexed(failuresOf(cluster), ({ origin }) => origin.client));
+const deliveriesByClient = derived((cluster) => indexed(shareDeliveriesIn(cluster), ({ client }) => client));
 const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ origin }) => origin.client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
@@ -84,13 +91,24 @@ export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
 
 function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
   const positions = indexed(positionsByClient(cluster).get(profile.client) ?? [], ({ topic }) => topic);
+  const shares = indexed(deliveriesByClient(cluster).get(profile.client) ?? [], ({ topic }) => topic);
   return uses.map(({ flow, topic }) => {
     const own = [...new Set([flow.topic.name, flow.topic.id ?? flow.topic.name])].flatMap((key) => profile.commits?.get(key) ?? []);
     const group = flow.group?.id ?? own[0]?.group ?? null;
-    if (topic === null) return { flow, topic, group, recordsAgain: 0, commits: own[0] ?? null };
+    const deliveries = flow.shareGroup === null ? null : totalDeliveries(shares.get(flow.topic) ?? []);
+    const inTopic = positions.get(flow.topic) ?? [];
+    // A broker lists aborted transactions only for read_committed. Otherwise the producer's EndTxn shows them.
+    const recordsAborted =
+      flow.recordsAborted ??
+      Math.min(
+        flow.records,
+        sumOf(inTopic, (each) => abortedRecordsRead(cluster, each)),
+      );
+    const read = { flow, topic, group, deliveries, recordsAborted };
+    if (topic === null) return { ...read, recordsAgain: 0, commits: own[0] ?? null };
     const counts = { sent: sumOf(own, ({ sent }) => sent), refused: sumOf(own, ({ refused }) => refused) };
     const isKnown = own.length > 0 || wouldShowCommit(cluster, profile, members, flow, group);
-    return { flow, topic, group, recordsAgain: recordsAgain(flow, positions.get(flow.topic) ?? []), commits: isKnown ? counts : null };
+    return { ...read, recordsAgain: recordsAgain(flow, inTopic), commits: isKnown ? counts : null };
   });
 }
 

@@ -13,6 +13,7 @@ import { connectionsOf } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
+import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -45,7 +46,9 @@ const withUnansweredWork = derived(
 );
 
 export function progressLines(cluster: Cluster, facts: ClientFacts): Line[] {
-  return [errorLine(cluster, facts), lastStepLine(cluster, facts), lifeCycleLine(cluster, facts)].filter((each) => each !== null);
+  return [errorLine(cluster, facts), statusLine(facts), lastStepLine(cluster, facts), lifeCycleLine(cluster, facts)].filter(
+    (each) => each !== null,
+  );
 }
 
 function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
@@ -61,6 +64,11 @@ function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
   return line(message`Got ${say.listed(texts)}`, byError.some(({ isUnusual }) => isUnusual) && 'errors');
 }
 
+function statusLine({ members }: ClientFacts): Line | null {
+  const statuses = members.flatMap(lastingStatuses).map(({ name, detail }) => message`${plain(name)} (${say.quoted(detail)})`);
+  return statuses.length === 0 ? null : line(message`Its Streams group reported ${say.listed(statuses)}`, 'errors');
+}
+
 /** For a client that neither produced nor fetched: the last step that it reached. */
 function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFacts): Line | null {
   const { requests, lifeCycle, client } = profile;
@@ -69,7 +77,7 @@ function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFact
   if (lifeCycle.end === null && !(elapsed(lifeCycle.first.first, cluster.capture.end) > NEXT_STEP_MILLIS)) return null;
   const stopped = (text: Message) => line(text, 'stopped-early');
   const isConsumer = profile.settings.has('max.poll.interval.ms');
-  if (isConsumer && members.length > 0 && members.every(({ assignment }) => assignment?.partitions === 0))
+  if (isConsumer && members.length > 0 && members.every(({ assignment, hadPartitions }) => assignment !== null && !hadPartitions))
     return stopped(message`Joined its group, but was assigned no partition`);
   if (lifeCycle.wasRunning || !wouldShowAllBrokers(cluster)) return null;
   if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but the capture shows no successful join`);
@@ -85,6 +93,7 @@ function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
   const { profile, members, departures, writes, reads } = facts;
   const { starts, restarts, wasRunning, end } = profile.lifeCycle;
   const started = wasRunning ? message`started again ${say.times(restarts)}` : message`started ${say.times(starts)}`;
+  const removals = members.filter((member) => member.end?.how === 'removed').length;
   const joins = members.filter(({ isNew }) => isNew).length;
   const endsWithoutLeaving = end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
   const earlier = departures.length - Number(endsWithoutLeaving);
@@ -92,6 +101,7 @@ function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
   const clauses = say.joined(
     '; ',
     restarts > 0 && started,
+    removals > 0 && message`was removed from its group ${say.times(removals)}`,
     joins > Math.max(1, starts) && message`joined as a new member ${say.times(joins)}`,
     earlier > 0 && message`disconnected ${say.times(earlier)} without leaving its group`,
     ending?.text,
@@ -113,13 +123,14 @@ function endingOf(cluster: Cluster, { profile, members }: ClientFacts, isWithout
   if (end === null) {
     const silence = elapsed(latest.last, until);
     if (!(silence > SILENCE_MILLIS && wouldShowClosing(cluster) && wouldShow(cluster, latest, latest.last, until))) return null;
-    return line(message`sent nothing in the last ${say.duration(silence)} of the capture`, 'silent');
+    const where = wouldShowAllBrokers(cluster) ? '' : ' to the captured brokers';
+    return line(message`sent nothing${where} in the last ${say.duration(silence)} of the capture`, 'silent');
   }
   const rest = elapsed(end.at, until);
   const when: Message = rest >= 1000 ? message` ${say.duration(rest)} before the capture ended` : [];
   const last = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
   if (connectionsOf(cluster, client).some(({ outcome, ended }) => outcome === 'reset-by-network' && ended && !isAfter(end.at, ended)))
-    return line(message`something in between reset ${last}${when}`, 'ended');
+    return line(message`a firewall or proxy reset ${last}${when}`, 'ended');
   if (end.by === 'server') return line(message`the broker closed ${last}${when}`, 'ended');
   const all = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
   if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${all}${when}`, 'ended');

@@ -59,7 +59,8 @@ function timeLine(apiKey: number, breakdown: RequestTimeBreakdown): Line | [] {
   const pipelined = breakdown.pipelined > breakdown.successors / 2 && plain('most are sent before the previous response');
   const isEnough = breakdown.responses >= MIN_REQUESTS;
   const isHeld = breakdown.heldWithRecords > breakdown.withRecords / 2;
-  const held = isHeld && plain('records come only when the wait is over, since they stay below fetch.min.bytes');
+  const usually = breakdown.heldWithRecords < breakdown.withRecords ? 'usually ' : '';
+  const held = isHeld && message`records ${usually}come only when the wait is over, since they stay below fetch.min.bytes`;
   return line(
     message`${subject} (mean): ${say.joined('; ', say.joined(', ', ...shown), pipelined, held)}`,
     isEnough && (brokerMs ?? 0) >= SLOW_BROKER_MILLIS && 'slow-broker',

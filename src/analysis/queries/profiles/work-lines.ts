@@ -1,10 +1,12 @@
 import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { totalDeliveries } from '../../entities/shares.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { DeliveryCounts } from '../../model/shares.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 
@@ -48,11 +50,16 @@ function writeLines({ writes, profile }: ClientFacts): Line[] {
   const refusedText = refused > 0 && message`${say.number(refused)} more were refused`;
   const aborted = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
   const abortedText = aborted > 0 && message`${say.number(aborted)} of them were aborted`;
-  const hasNoAcks = writes.some(({ flow }) => flow.acks === 0);
-  const acksText = hasNoAcks && message`no response confirms them (acks=0)`;
+  const acks = profile.settings.get('acks') ?? [];
+  const duplicates = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
+  const duplicatesText =
+    duplicates > 0 &&
+    message`${say.number(duplicates)} more repeated a sequence number, so the broker acknowledged them without writing them`;
+  const hasNoAcks = acks.includes('0') || writes.some(({ flow }) => flow.acks === 0);
+  const acksText = hasNoAcks && message`no response confirms ${acks.length > 1 ? 'some of ' : ''}them (acks=0)`;
   const lines = [
     line(
-      message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), abortedText, refusedText, acksText)}`,
+      message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), abortedText, refusedText, duplicatesText, acksText)}`,
       hasNoAcks && 'no-acks',
     ),
   ];
@@ -66,22 +73,30 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
   const [{ group }] = reads;
   const records = sumOf(reads, ({ flow }) => flow.records);
   const again = sumOf(reads, ({ recordsAgain }) => recordsAgain);
-  const aborted = sumOf(reads, ({ flow }) => flow.recordsAborted ?? 0);
-  const dropsAborted = facts.profile.settings.get('isolation.level')?.includes('read_committed') === true;
+  const aborted = sumOf(reads, ({ recordsAborted }) => recordsAborted);
+  const dropsAborted = facts.profile.settings.get('isolation.level')?.join() === 'read_committed';
+  const deliveries = totalDeliveries(reads.flatMap((read) => read.deliveries ?? []));
   const volume = say.joined(
     ', ',
     volumeText(reads),
     again > 0 && message`${say.number(again)} of them read before`,
+    deliveries.deliveredAgain > 0 && message`${say.number(deliveries.deliveredAgain)} of them delivered again`,
     aborted > 0 && message`${say.number(aborted)} of them aborted${dropsAborted ? ', which it drops' : ''}`,
   );
   const commits = commitClause(facts, reads);
   const where = say.joined(' in ', topicsOf(reads), group !== null && say.group({ id: group }));
   return line(
-    message`Read ${where}: ${say.joined('; ', volume, commits?.text)}`,
+    message`Read ${where}: ${say.joined('; ', volume, commits?.text, acknowledgementClause(deliveries))}`,
     ...(commits?.traits ?? []),
-    again > records * UNUSUAL_REREAD_SHARE && 'read-again',
+    again + deliveries.deliveredAgain > records * UNUSUAL_REREAD_SHARE && 'read-again',
     aborted > 0 && !dropsAborted && 'aborts',
   );
+}
+
+/** `accepted 48, released 10, rejected 2`: how a member of a share group acknowledged its records (KIP-932). */
+function acknowledgementClause({ accepted, released, rejected }: DeliveryCounts): Message | null {
+  const counts = Object.entries({ accepted, released, rejected }).filter(([, count]) => count > 0);
+  return counts.length === 0 ? null : say.joined(', ', ...counts.map(([how, count]) => message`${plain(how)} ${say.number(count)}`));
 }
 
 function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): Line | null {
@@ -92,6 +107,8 @@ function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRe
   }
   const { firstDelivery, lifeCycle } = profile;
   if (firstDelivery === null || !reads.some(({ flow, commits }) => flow.records > 0 && commits !== null)) return null;
+  // The client may commit for topics that it fetches from brokers outside the capture.
+  if ([...(profile.commits?.values() ?? [])].some(({ group }) => group === reads[0].group)) return null;
   const own = members.filter(({ groupId }) => groupId === reads[0].group);
   const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || own.some(({ end }) => end?.how === 'left');
   if (hasEnded && own.every(({ isNew }) => isNew)) return line(plain('never committed'), 'no-commit');
