@@ -353,6 +353,11 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
     /Its Streams group reported SHUTDOWN_APPLICATION \("See topic orders"\)\./,
     /DELAYED/,
   ],
+  'one response with an error for two topics': [
+    [app(1, produce(0, { 'orders-0': { records: [batch(1)], errorCode: 6 }, 'audit-0': { records: [batch(1)], errorCode: 6 } }))],
+    [],
+    /Got NOT_LEADER_OR_FOLLOWER for Produce\./,
+  ],
   'a producer that went silent': [[app(1, write(0)), until(70)], ['silent'], /Sent nothing in the last 70 s of the capture/],
   'a producer that followed a leader change': [
     [app(1, produce(0, { 'orders-0': { records: [batch(1)], errorCode: 6 } }), write(1))],

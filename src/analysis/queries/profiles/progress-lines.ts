@@ -1,4 +1,4 @@
-import { grouped, sumOf } from '../../../base/collections.ts';
+import { grouped } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import {
   FETCH,
@@ -10,6 +10,7 @@ import {
   SHARE_FETCH,
 } from '../../../protocol/schema/api-keys.ts';
 import { connectionsOf } from '../../entities/connections.ts';
+import { countResponses } from '../../entities/failures.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
@@ -55,7 +56,7 @@ function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
   if (failures.length === 0) return null;
   const byError = grouped(failures, ({ code, origin }) => [code, origin.apiKey]).map((same) => ({
     ...same[0],
-    count: sumOf(same, ({ count }) => count),
+    count: countResponses(same),
     isUnusual: same.some((failure) => reportable(cluster).has(failure)),
   }));
   const texts = byError
