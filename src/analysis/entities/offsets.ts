@@ -6,7 +6,7 @@ import type { Server } from '../model/server.ts';
 import { nextRecord } from '../model/skipped-offsets.ts';
 import { type Group, groupAt } from './groups.ts';
 import { interned } from './interned.ts';
-import { type InPartition, logsOf, type PartitionLog, topicAt } from './topics.ts';
+import { type InPartition, logsOf, type PartitionLog, withPartition } from './topics.ts';
 import { isInDoubt, joinCommittedOffsets, merged } from './traffic.ts';
 
 /** A group's committed offset in one partition, at all its coordinators. */
@@ -34,10 +34,9 @@ export const offsetsByCommitter = derived((cluster) => indexed(allOffsets(cluste
 
 function resolvedOffsets(cluster: Cluster, { offsets, traffic }: Counts): CommittedOffset[] {
   const logs = logsOf(cluster, traffic);
-  const resolved = Array.from(offsets.all(), (offset): CommittedOffset => {
-    const topic = topicAt(cluster, offset.nameOrId, offset.server);
-    const partition = topic.partition(offset.index);
-    return Object.assign(offset, { group: groupAt(cluster, offset.groupId, offset.server), topic, partition, log: logs.get(partition) });
+  const resolved = Array.from(offsets.all(), (stored): CommittedOffset => {
+    const offset = withPartition(cluster, stored, stored.server);
+    return Object.assign(offset, { group: groupAt(cluster, offset.groupId, offset.server), log: logs.get(offset.partition) });
   });
   const coordinators = new Map<Group, Server>();
   const mayRepeat = resolved.some(

@@ -6,7 +6,7 @@ import type { GroupStart as StoredStart } from '../model/group-starts.ts';
 import { itemsOf } from '../model/small-index.ts';
 import { brokerAt } from './brokers.ts';
 import { type Group, groupOfReader } from './groups.ts';
-import { type InPartition, inPartition, type Partition, type Topic, topicAt } from './topics.ts';
+import { type InPartition, inPartition, type Partition, type Topic, withPartition } from './topics.ts';
 
 /** A consumer's request for a partition. */
 export interface Reading {
@@ -26,14 +26,11 @@ export type GroupStart = InPartition<StoredStart> & Reading;
 /** The fetch positions of all consumers, in the order of their connections. */
 export const positionsOf = derived((cluster): FetchPosition[] => {
   const stored = cluster.fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf));
-  return stored.map((position) => resolvedPosition(cluster, position));
+  return stored.map((position) => {
+    const { origin, nameOrId: topic } = position;
+    return Object.assign(withPartition(cluster, position, origin.server), { group: groupOfReader(cluster, { origin, topic }) });
+  });
 });
-
-function resolvedPosition(cluster: Cluster, position: StoredPosition): FetchPosition {
-  const { origin, nameOrId, index } = position;
-  const topic = topicAt(cluster, nameOrId, origin.server);
-  return Object.assign(position, { topic, partition: topic.partition(index), group: groupOfReader(cluster, { origin, topic: nameOrId }) });
-}
 
 export function groupStartsOf(cluster: Cluster): GroupStart[] {
   return cluster.groupStarts.all().map((start) => ({ ...inPartition(cluster, start), group: groupOfReader(cluster, start) }));

@@ -133,6 +133,12 @@ export function inPartition<Event extends PartitionEvent>(cluster: Cluster, even
   return { ...event, topic, partition: topic.partition(event.partition) };
 }
 
+/** Like {@link inPartition}, but sets the members of the stored object, because copies would nearly double the memory of a large model. */
+export function withPartition<Stored extends Pick<StoredLog, 'nameOrId' | 'index'>>(cluster: Cluster, stored: Stored, server: Server) {
+  const topic = topicAt(cluster, stored.nameOrId, server);
+  return Object.assign(stored, { topic, partition: topic.partition(stored.index) });
+}
+
 /** What one client wrote to one topic, or read from it. */
 export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'group' | 'clientSerial'>> {
   readonly topic: Topic;
@@ -163,15 +169,9 @@ function resolvedFlows(cluster: Cluster, traffic: Cluster['traffic']): Flow[] {
 
 function resolvedFlow(cluster: Cluster, flow: StoredFlow): Flow {
   const { origin, role, shareGroup, nameOrId: topic } = flow;
-  return Object.assign(flow, {
-    topic: topicAt(cluster, topic, origin.server),
-    group:
-      shareGroup !== null
-        ? groupAt(cluster, shareGroup, origin.server)
-        : role === 'consumer'
-          ? groupOfReader(cluster, { origin, topic })
-          : null,
-  });
+  let group = shareGroup === null ? null : groupAt(cluster, shareGroup, origin.server);
+  if (role === 'consumer') group ??= groupOfReader(cluster, { origin, topic });
+  return Object.assign(flow, { topic: topicAt(cluster, topic, origin.server), group });
 }
 
 function keyOfFlow({ origin, role, topic }: Flow): string {
@@ -185,17 +185,9 @@ export type PartitionLog = InPartition<StoredLog>;
 export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap<Partition, PartitionLog> {
   return interned(knownLogs(cluster), traffic, () => {
     const stored = [...traffic.topics()].flatMap(({ logs }) => itemsOf(logs));
-    return merged(
-      stored.map((log) => resolvedLog(cluster, log)),
-      ({ partition }) => partition,
-      joinLogs,
-    );
+    const logs = stored.map((log): PartitionLog => withPartition(cluster, log, log.server));
+    return merged(logs, ({ partition }) => partition, joinLogs);
   });
-}
-
-function resolvedLog(cluster: Cluster, log: StoredLog): PartitionLog {
-  const topic = topicAt(cluster, log.nameOrId, log.server);
-  return Object.assign(log, { topic, partition: topic.partition(log.index) });
 }
 
 const knownLogs = derived(() => new Map<Cluster['traffic'], Map<Partition, PartitionLog>>());

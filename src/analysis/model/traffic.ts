@@ -158,7 +158,7 @@ export class Traffic extends Store {
       const known = this.#topic(topic);
       flow = newFlow(origin, role, known.topic, this.resolution);
       known.isId = isId && known.topic === topic;
-      known.flows = withItem(known.flows, flow, byClient);
+      known.flows = withItem(known.flows, flow, ({ clientSerial }) => clientSerial);
     }
     // A request without a response is reported late.
     if (origin.last !== origin.first || isAfter(origin.last, flow.origin.last)) flow.origin = origin;
@@ -302,14 +302,10 @@ function flowOf(topic: TopicTraffic | undefined, { client, server }: Origin, rol
   const flows = candidates(topic?.flows, client.serial);
   for (let i = 0; i < flows.length; i++) {
     const flow = flows[i] as Flow;
-    if (flow.role !== role || byClient(flow) !== client.serial) continue;
+    if (flow.role !== role || flow.clientSerial !== client.serial) continue;
     if (flow.origin.server === server || topics.key(flow.nameOrId, flow.origin.server) === topics.key(flow.nameOrId, server)) return flow;
   }
   return undefined;
-}
-
-function byClient({ clientSerial }: Flow): number {
-  return clientSerial;
 }
 
 /** Without idempotence, an unconfirmed batch and its retry may both be in the log. */

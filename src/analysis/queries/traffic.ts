@@ -292,12 +292,10 @@ export class TrafficQuery {
   }
 
   #lastKnown(known: readonly CommittedOffset[]): LagMembers['lastKnown'] {
-    const times = known.map((lag) => this.#knownUntil(lag));
-    const earliest = times.reduce((one, other) => (one === null || (other !== null && other < one) ? other : one));
-    const time = earliest === null ? null : isoTime(instantAt(earliest));
-    if (time === null) return null;
-    const lags = known.map((lag, at) => lagAt(lag, times[at] ?? Number.POSITIVE_INFINITY));
-    return { time, lag: sumOf(lags, (each) => each) };
+    const until = (lag: CommittedOffset) => this.#knownUntil(lag) ?? Number.POSITIVE_INFINITY;
+    const earliest = known.reduce((time, lag) => Math.min(time, until(lag)), Number.POSITIVE_INFINITY);
+    const time = Number.isFinite(earliest) ? isoTime(instantAt(earliest)) : null;
+    return time === null ? null : { time, lag: sumOf(known, (lag) => lagAt(lag, until(lag))) };
   }
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
