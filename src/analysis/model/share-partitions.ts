@@ -5,7 +5,7 @@ import { PerClusterStore } from './per-cluster.ts';
 import { secondsOf } from './series.ts';
 import { type ShareEvent, shareKey } from './shares.ts';
 
-const INVALID_RECORD_STATE = 121;
+export const INVALID_RECORD_STATE = 121;
 /** A lock begins when the broker acquires the records, which is at most this long before the end of its response. */
 const RESPONSE_SECONDS = 1;
 /** The lowest value of `share.delivery.count.limit` (`ShareGroupConfig.java`). */

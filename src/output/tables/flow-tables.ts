@@ -333,7 +333,8 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
     ],
     cells,
   );
-  return withNotes(table, rows.some(isPartial) && '≥ and ?: the capture lacks the offsets of some partitions', ...lastKnownNotes(rows));
+  const lacksOffsets = rows.some((row) => isPartial(row) && !row.isShareGroup);
+  return withNotes(table, lacksOffsets && '≥ and ?: the capture lacks the offsets of some partitions', ...lastKnownNotes(rows));
 }
 
 function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {

@@ -1,10 +1,11 @@
-import { grouped, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { compareTimes, spanOf } from '../../instants.ts';
-import type { ExpiredLocks } from '../../model/share-partitions.ts';
+import { type ExpiredLocks, INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
 import { offsetsIn, shareApis } from './shared/share-groups.ts';
 
 const LOCK_KEY = 'share.record.lock.duration.ms';
@@ -25,11 +26,14 @@ export const lockExpired: Rule = {
     const all = sharePartitionsOf(cluster)
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
       .sort((one, other) => compareTimes(one.first.origin.first, other.first.origin.first));
-    for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial])) yield describe(expiries);
+    const lateErrors = failuresOf(cluster).filter(({ code }) => code === INVALID_RECORD_STATE);
+    const errorsByTopic = indexed(lateErrors, ({ topic }) => topic);
+    for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial]))
+      yield describe(expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };
 
-function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>): Finding {
+function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>, errors: readonly Failure[]): Finding {
   const [{ first, share }] = expiries;
   const { group, topic } = share;
   const origins = expiries.map((each) => each.first.origin);
@@ -51,6 +55,6 @@ function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: ShareParti
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
     harm: { kind: 'failed', count: records },
-    subjects: expiries.map((each) => each.share),
+    subjects: [...expiries.map((each) => each.share), ...errors.filter(({ origin }) => refused > 0 && clients.includes(origin.client))],
   });
 }
