@@ -62,6 +62,11 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
     ],
     ['both legs count once if the proxy renumbers the requests', [clientLeg, renumberedLeg], { [CLIENT]: REQUESTS }],
     [
+      'renumbered requests count once after the first exchange in a capture that began late',
+      [clientLeg, renumberedLeg].map((leg) => ({ ...leg, handshake: false })),
+      { [CLIENT]: REQUESTS, [PROXY]: 1 },
+    ],
+    [
       'requests with other correlation ids are no copies if they go to the same server',
       [clientLeg, { ...renumberedLeg, server: `${PROXY}:9092` }],
       { [CLIENT]: REQUESTS, [PROXY]: REQUESTS },
@@ -101,6 +106,20 @@ test('the real client keeps its records, and they are no duplicates', async (t) 
   t.deepEqual(
     rows.filter((row) => row.type === 'finding'),
     [],
+  );
+});
+
+test('legs that are not recognised both keep the records of an idempotent producer', async (t) => {
+  const idempotent = (leg: ScriptedConnection, delay: number) => ({
+    ...leg,
+    script: produces(delay, (index) =>
+      produce(index + delay, { 'orders-0': { records: [batch(5, { producerId: 7, sequence: 5 * index })], baseOffset: 5 * index } }),
+    ),
+  });
+  const rows = await traffic(captureOf(idempotent(clientLeg, 0), idempotent({ ...brokerLeg, client: '10.1.0.5:50000' }, 0.001)));
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'flow' ? row.records : [])),
+    [5 * REQUESTS, 5 * REQUESTS],
   );
 });
 

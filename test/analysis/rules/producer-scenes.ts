@@ -159,6 +159,19 @@ export const producerScenes: readonly Scene[] = [
   },
   { ...stopped, about: 'silent for longer than a request timeout', nearMiss: failsAfter(EVERY_TWO, 49) },
   { ...stopped, about: 'not within five of its own pauses', nearMiss: failsAfter([5, 11.5, 18], 51) },
+  {
+    ...stopped,
+    about: 'of two hosts, the shorter silence counts',
+    trigger: [
+      ...failsAfter(EVERY_TWO, 70),
+      {
+        client: '10.0.0.8:1',
+        script: [...[18, 20, 22, 24, 26, 28].map((at) => write(at, 1, {})), write(30, 1, {}, { errorCode: INVALID_RECORD })],
+      },
+    ],
+    script: /no Produce request there in its last 40 s\./,
+    nearMiss: accepted,
+  },
   { ...stopped, about: 'not a short job', nearMiss: failsAfter([9, 10, 12, 14, 16, 18], 51) },
   { ...stopped, about: 'not after a retriable error', nearMiss: failsAfter(EVERY_TWO, 51, REQUEST_TIMED_OUT) },
   {

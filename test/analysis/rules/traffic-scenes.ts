@@ -147,6 +147,13 @@ export const trafficScenes: readonly Scene[] = [
   },
   {
     code: 'lag-growing',
+    about: 'the capture has the commits of only some partitions',
+    trigger: [...lagging((n) => 5 * n), connectionOnPort('admin', 5, leaders(0, 1, 1, 1))],
+    script: /wrote 390 records\. These figures cover 1 of the topic's 3 partitions\.$/,
+    nearMiss: lagging(() => 0),
+  },
+  {
+    code: 'lag-growing',
     about: 'by fetch offsets where another broker gets the commits; a large, steady lag is none',
     trigger: [consumerConnection(everySecond(20, (n) => reads(n, 5 * n, 5, endAt(n))))],
     script: /^problem: Client "reader" fell 105 records behind on topic "orders" .* grew from 10 to 105 records/,

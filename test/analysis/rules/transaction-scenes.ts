@@ -11,7 +11,7 @@ export const transactionScenes: Scene[] = [
     trigger: [job(init(0), write(1, 0), commit(25, 0, INVALID_STATE)), connectionOnPort('reader', 1, read(14, 0))],
     script:
       'problem: A transaction of client "job" ran past the timeout of 10 s | ' +
-      'The transaction of client "job" (transactional.id "pay") had no commit or abort for 24 s, and transaction.timeout.ms is 10 s. ' +
+      'The transaction of client "job" (transactional.id "pay") got no commit or abort from the client for 24 s, and transaction.timeout.ms is 10 s. ' +
       'The capture shows nothing added to it in the last 24 s. The coordinator aborted it, with 3 records in topic "orders". ' +
       'That is why EndTxn then failed with INVALID_TXN_STATE.',
     also: ['request-refused'],

@@ -133,7 +133,8 @@ function dominantPartition({ partitions }: TopicLag, { from, peak }: Growth): Pa
 }
 
 function describe(topicLag: TopicLag, growth: Growth): Finding {
-  const { origins, topic, group } = topicLag;
+  const { origins, topic, group, partitions } = topicLag;
+  const partitionCount = topic.partitionCount ?? 0;
   const [origin] = origins;
   const { from, peak, end, latest, produced } = growth;
   const isRecovering = latest.value < (from.value + peak.value) / 2;
@@ -155,6 +156,7 @@ function describe(topicLag: TopicLag, growth: Growth): Finding {
     text: [
       message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
       message`in that time, producers wrote ${say.counted(produced, 'record')}`,
+      partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
       end && message`${recovery(end)} ${say.duration((end.time - peak.time) * 1000)} later`,
       (end ? !isRecovering : isRecovering) && message`the lag has since ${end ? 'risen' : 'fallen'} to ${say.number(latest.value)}`,
     ],

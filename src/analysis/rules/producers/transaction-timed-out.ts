@@ -44,7 +44,7 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   return {
     title: message`${count === 1 ? 'a transaction' : say.counted(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
     text: [
-      message`${transaction} had no commit or abort for ${say.duration(millis)}, and ${setting}`,
+      message`${transaction} got no commit or abort from the client for ${say.duration(millis)}, and ${setting}`,
       pause > millis / 2 && message`the capture shows nothing added to it in the last ${say.duration(pause)}`,
       message`the coordinator ${isAbortSeen ? '' : 'probably '}aborted ${count === 1 ? 'it' : message`all ${count} transactions`}${held}`,
       // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
