@@ -1,6 +1,7 @@
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { Exchange, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
+import { API_VERSIONS } from '../protocol/schema/api-keys.ts';
 import type { DissectOptions } from './interfaces.ts';
 import { ProxyLegs } from './proxy-legs.ts';
 
@@ -48,6 +49,11 @@ export class DuplicateConnections {
       tlsExpected: (connection, at) => isNew(connection) && observer.tlsExpected?.(connection, at),
       notKafka: (connection, ...found) => isNew(connection) && observer.notKafka(connection, ...found),
     };
+  }
+
+  /** Whether an exchange has the API versions that a broker offered to a proxy. */
+  isForwardedVersions({ connection, apiKey }: Exchange): boolean {
+    return apiKey === API_VERSIONS && this.#legs.isForwarded(connection);
   }
 
   /** Counts an exchange that passed the filter, if it is a duplicate. */

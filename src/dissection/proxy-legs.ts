@@ -38,10 +38,21 @@ export class ProxyLegs {
     if ((head.ordinal ?? 0) < REMEMBERED) this.#track(connection, head);
   }
 
-  /** Clears `duplicateOf` if the response to a renumbered request comes too late to be passed on. */
+  /**
+   * Clears `duplicateOf` if the response to a renumbered request comes too late to be passed on. It does so too if the broker closes the
+   * connection instead, since only this leg can show why.
+   */
   ended(call: Call): void {
-    // Keep requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
-    if ((call.ordinal ?? 0) < REMEMBERED && call.response !== null) this.#answered(call);
+    if ((call.ordinal ?? 0) >= REMEMBERED) return;
+    const isAnswered = call.response !== null;
+    // Keep other requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
+    if (!isAnswered && call.reason !== 'connection-closed' && call.reason !== 'connection-reset') return;
+    const { connection, correlationId } = call;
+    const index = this.#inFlight.findLastIndex((each) => each.connection === connection && each.correlationId === correlationId);
+    const request = index < 0 ? undefined : this.#inFlight.splice(index, 1)[0];
+    if (!request?.isRenumbered) return;
+    const isOriginalPending = this.#inFlight.slice(0, index).some((other) => mayRepeat(connection, request, other));
+    if (isAnswered ? !isOriginalPending : isOriginalPending) this.#setOriginal(connection, undefined);
   }
 
   #track(connection: KafkaConnection, head: RequestHead): void {
@@ -62,13 +73,6 @@ export class ProxyLegs {
     const alike = this.#inFlight.filter((other) => mayRepeat(connection, head, other));
     const exact = alike.find(({ correlationId }) => correlationId === head.correlationId);
     return exact ?? alike.find((other) => other !== previous && other.connection.server !== connection.server);
-  }
-
-  #answered({ connection, correlationId }: Call): void {
-    const index = this.#inFlight.findLastIndex((each) => each.connection === connection && each.correlationId === correlationId);
-    const request = index < 0 ? undefined : this.#inFlight.splice(index, 1)[0];
-    if (!request?.isRenumbered) return;
-    if (!this.#inFlight.slice(0, index).some((other) => mayRepeat(connection, request, other))) this.#setOriginal(connection, undefined);
   }
 
   #setOriginal(connection: KafkaConnection, original: InFlight | undefined): void {
