@@ -22,32 +22,20 @@ import { groupFields } from './shared/group-findings.ts';
 const SLOW_MILLIS = 10_000;
 const INITIAL_DELAY = 'group.initial.rebalance.delay.ms';
 
-/** For each reason, how the title says what the rebalance waited for. */
-const awaited = {
-  'missing-sync': ' for its leader',
-  'slow-assignment': ' for its leader',
-  'held-sync': ' for its coordinator',
-  'late-join': ' for a slow member',
-  'late-revocation': ' for a slow member',
-  'missing-join': ' for a missing member',
-  'static-member': ' for a static member',
-  'session-timeout': ' for a session timeout',
-  expiry: ' after a member was gone',
-  'initial-delay': ', probably for the initial delay',
-  'unseen-member': ' for its coordinator',
-  'unseen-member-or-delay': ' for its coordinator',
-} as const;
-
 interface Wait {
   readonly rebalance: Rebalance;
-  readonly reason: keyof typeof awaited;
+  readonly millis: number;
   /** The members that the rebalance waited for. */
   readonly members: readonly Member[];
-  readonly millis: number;
+  /** The end of the title. */
+  readonly awaited: string;
+  /** `waited` is the beginning of a sentence: `group "a" waited 20 s in a rebalance`. `who` names the members. */
+  readonly text: (waited: Message, who: Message) => Sentences;
   /** When the wait began, if that was before the rebalance. */
-  readonly first?: PacketPosition;
+  readonly since?: PacketPosition;
   /** The partitions of those members, which nobody reads meanwhile. */
   readonly partitions?: readonly Partition[];
+  readonly configKeys?: readonly string[];
 }
 
 export const rebalanceSlow: Rule = {
@@ -65,23 +53,20 @@ export const rebalanceSlow: Rule = {
   },
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
-    const slow = rebalancesOf(cluster)
-      .flatMap((rebalance) => longest(waitsOf(cluster, rebalance)) ?? [])
-      .filter(({ millis }) => millis >= SLOW_MILLIS);
+    const slow = rebalancesOf(cluster).flatMap((rebalance) => longest(slowWaitsOf(cluster, rebalance)) ?? []);
     for (const [group, waits] of indexed(slow, ({ rebalance }) => rebalance.group)) {
       const membership = memberships(cluster).get(group) as Membership;
-      const wait = longest(waits) as Wait;
-      const { rebalance, reason, members, millis, partitions = [], first = rebalance.first } = wait;
-      const { generation, participants, late, absent, last } = rebalance;
+      const { rebalance, members, millis, awaited, text, since, partitions = [], configKeys = [] } = longest(waits) as Wait;
+      const { generation, participants, late, absent, first, last } = rebalance;
       const waited = generation === null ? 'has been waiting' : 'waited';
-      const effect = message`${say.group(group)} ${waited} ${say.duration(millis)} ${reason === 'expiry' ? 'for a rebalance' : 'in a rebalance'}`;
+      const effect = message`${say.group(group)} ${waited} ${say.duration(millis)} ${since ? 'for' : 'in'} a rebalance`;
       const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(waits, (each) => each.millis), effect } as const;
-      const configKeys = reason === 'initial-delay' || reason === 'unseen-member-or-delay' ? [INITIAL_DELAY] : [];
+      const who = say.listed(members.map((member) => memberName(cluster, member)));
       // A member that is gone sent its last request before the rebalance began.
-      const since = spanOf([first, ...[...absent, ...(reason === 'expiry' ? members : [])].map(({ latest }) => latest.first)]).first;
+      const lastRequests = [...absent, ...(since ? members : [])].map(({ latest }) => latest.first);
       yield {
-        title: message`${effect}${plain(awaited[reason])}`,
-        text: [...describe(cluster, wait, effect), waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
+        title: message`${effect}${plain(awaited)}`,
+        text: [...text(effect, who), waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
         about: {
           groups: [group],
           topics: unique(partitions, ({ topic }) => topic),
@@ -90,9 +75,9 @@ export const rebalanceSlow: Rule = {
         },
         showValuesOf: configKeys,
         count: waits.length,
-        first,
+        first: since ?? first,
         last,
-        ...groupFields(membership, since),
+        ...groupFields(membership, spanOf([first, ...lastRequests]).first),
         harm: millis >= RESTART_SECONDS * 1000 ? harm : null,
         subjects: [group, membership.latest.server, ...[...late, ...absent, ...members].map(({ latest }) => latest.client)],
       };
@@ -100,55 +85,89 @@ export const rebalanceSlow: Rule = {
   },
 };
 
-function longest(waits: readonly (Wait | null)[]): Wait | null {
-  return waits.reduce((one, other) => (other !== null && (one === null || other.millis > one.millis) ? other : one), null);
+function longest(waits: readonly Wait[]): Wait | undefined {
+  return waits.toSorted((one, other) => other.millis - one.millis)[0];
 }
 
-function waitsOf(cluster: Cluster, rebalance: Rebalance): (Wait | null)[] {
-  return [
-    waitForMembers(cluster, rebalance) ?? waitForCoordinator(cluster, rebalance),
-    waitForLeader(cluster, rebalance),
-    ...(expiriesOf(cluster).get(rebalance) ?? []).map((expiry) => waitForExpiry(cluster, expiry)),
-  ];
+function slowWaitsOf(cluster: Cluster, rebalance: Rebalance): Wait[] {
+  const forJoins = waitForMembers(cluster, rebalance) ?? waitForCoordinator(cluster, rebalance);
+  const forExpiries = (expiriesOf(cluster).get(rebalance) ?? []).map((expiry) => waitForExpiry(cluster, expiry));
+  return [forJoins, waitForLeader(cluster, rebalance), ...forExpiries].flatMap((wait) => (wait && wait.millis >= SLOW_MILLIS ? wait : []));
 }
 
 function waitForLeader(cluster: Cluster, rebalance: Rebalance): Wait | null {
-  const { group, generation, joinedAt, last, leader, participants, unsynced } = rebalance;
+  const { group, generation, joinedAt, syncedAt, last, leader, participants, unsynced } = rebalance;
   if (!leader?.member) return null;
-  const members = [leader.member];
-  if (unsynced.includes(leader.member)) {
-    const membership = memberships(cluster).get(group) as Membership;
+  const { member, join, sync } = leader;
+  const wait = (millis: number, awaited: string, text: Wait['text']) => ({ rebalance, members: [member], millis, awaited, text });
+  if (unsynced.includes(member)) {
+    const { members, latest } = memberships(cluster).get(group) as Membership;
     const isUnanswered = participants.some(({ sync }) => sync && sync.last === sync.first);
-    const isStillWaiting = isUnanswered && membership.members.every((member) => member.generation <= (generation ?? 0));
-    return { rebalance, reason: 'missing-sync', members, millis: elapsed(joinedAt, isStillWaiting ? membership.latest.last : last) };
+    const isStillWaiting = isUnanswered && members.every((each) => each.generation <= (generation ?? 0));
+    return wait(elapsed(joinedAt, isStillWaiting ? latest.last : last), ' for its leader', (waited, who) => [
+      message`${waited} for its leader, ${who}`,
+      message`the leader never sent SyncGroup`,
+    ]);
   }
-  const sentAt = leader.sync?.first ?? null;
-  const [toAssign, toRespond] = [elapsed(leader.join?.last ?? null, sentAt), elapsed(sentAt, rebalance.syncedAt)];
-  if (toRespond > toAssign) return { rebalance, reason: 'held-sync', members, millis: toRespond };
-  return toAssign > 0 ? { rebalance, reason: 'slow-assignment', members, millis: toAssign } : null;
+  if (join === undefined || sync === undefined) return null;
+  const [toAssign, toRespond] = [elapsed(join.last, sync.first), elapsed(sync.first, syncedAt)];
+  if (toRespond > toAssign)
+    return wait(toRespond, ' for its coordinator', (waited, who) => [
+      message`${waited} for its coordinator`,
+      message`the leader, ${who}, sent SyncGroup with the assignment, and got ${sync.last === sync.first ? 'no response in' : 'the response only after'} that time`,
+    ]);
+  return wait(toAssign, ' for its leader', (waited, who) => [message`${waited} for its leader, ${who}, to send the assignment`]);
 }
 
 /** The time from the last sign of a member until the others went on without it. */
 function waitForExpiry(cluster: Cluster, { member, rebalance, partitions }: Expiry): Wait {
   const { ended, outcome } = connectionOf(cluster, member.latest) ?? {};
-  const first = ended && outcome === 'closed-by-client' && isAfter(rebalance.first, ended) ? ended : member.latest.last;
-  return { rebalance, reason: 'expiry', members: [member], millis: elapsed(first, rebalance.first), first, partitions };
+  const hasClosed = ended && outcome === 'closed-by-client' && isAfter(rebalance.first, ended);
+  const since = hasClosed ? ended : member.latest.last;
+  const millis = elapsed(since, rebalance.first);
+  const text: Wait['text'] = (_waited, who) => [
+    message`${who} ${hasClosed ? 'closed its connection' : 'stopped sending heartbeats'} without leaving ${say.group(rebalance.group)}`,
+    message`the group rebalanced without it ${say.duration(millis)} later, after its session timeout`,
+    partitions.length > 0 && message`until then it kept ${say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions))}`,
+  ];
+  return { rebalance, members: [member], millis, since, partitions, awaited: ' after a member was gone', text };
 }
 
 function waitForMembers(cluster: Cluster, rebalance: Rebalance): Wait | null {
   const { first, joinedAt, isClassic, participants, late, absent, retained } = rebalance;
-  const millis = elapsed(first, joinedAt);
-  if (late.length > 0 && isClassic) return { rebalance, reason: 'late-join', members: late, millis };
-  if (late.length > 0) {
-    const slowest = maxOf(participants, ({ revocationMillis = 0 }) => revocationMillis);
-    const members = participants.flatMap(({ member, revocationMillis }) => (member && revocationMillis === slowest ? member : []));
-    return { rebalance, reason: 'late-revocation', members, millis: slowest };
+  const waitFor = (members: readonly Member[], what: string, text: Wait['text'], millis = elapsed(first, joinedAt)) =>
+    members.length > 0 ? { rebalance, members, millis, awaited: ` for ${what}`, text } : null;
+  if (!isClassic) {
+    const millis = maxOf(participants, ({ revocationMillis = 0 }) => revocationMillis);
+    const slowest = participants.flatMap(({ member, revocationMillis }) => (member && revocationMillis === millis ? member : []));
+    return waitFor(slowest, 'a slow member', (waited, who) => [message`${waited} for ${who} to revoke partitions`], millis);
   }
-  if (retained.length > 0)
-    return { rebalance, reason: 'static-member', members: retained, millis, partitions: retainedPartitions(cluster, rebalance) };
+  if (retained.length > 0) return waitForStaticMembers(cluster, rebalance);
   const alive = absent.filter(({ latest }) => isAfter(latest.first, first));
-  if (alive.length > 0) return { rebalance, reason: 'missing-join', members: alive, millis };
-  return absent.length > 0 ? { rebalance, reason: 'session-timeout', members: absent, millis } : null;
+  return (
+    waitFor(late, 'a slow member', (waited, who) => [message`${waited} for ${who} to rejoin`]) ??
+    waitFor(alive, 'a missing member', (waited, who) => [
+      message`${waited} for ${who}`,
+      message`${they(alive)} still sent requests, but did not rejoin`,
+    ]) ??
+    waitFor(absent, 'a session timeout', (waited, who) => [
+      message`${waited} for the session timeout of ${who}`,
+      message`${they(absent)} had gone without LeaveGroup`,
+    ])
+  );
+}
+
+function waitForStaticMembers(cluster: Cluster, rebalance: Rebalance): Wait {
+  const { first, joinedAt, participants, retained: members } = rebalance;
+  const ids = new Set(members.map(({ id }) => id));
+  const partitions = participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(cluster, each) : []));
+  const instanceIds = say.listed(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
+  const text: Wait['text'] = (waited, who) => [
+    message`${waited} for ${who}, which did not rejoin`,
+    message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,
+    partitions.length > 0 && message`${they(members)} got ${say.partitions(partitions)}, which nobody else reads meanwhile`,
+  ];
+  return { rebalance, members, millis: elapsed(first, joinedAt), partitions, awaited: ' for a static member', text };
 }
 
 /** The wait for the JoinGroup responses, for when no member in the capture explains it. */
@@ -158,69 +177,19 @@ function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null
   if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(cluster, join, join.first, joinedAt))) return null;
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
   const millis = elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt);
-  if (generation === FIRST_GENERATION) return { rebalance, reason: 'initial-delay', members: [], millis };
-  const mayHaveBeenEmpty = participants.every(({ isNew }) => isNew !== false);
-  return { rebalance, reason: mayHaveBeenEmpty ? 'unseen-member-or-delay' : 'unseen-member', members: [], millis };
-}
-
-/** The partitions that the leader assigned to static members that had not rejoined. */
-function retainedPartitions(cluster: Cluster, { participants, retained }: Rebalance): Partition[] {
-  const ids = new Set(retained.map(({ id }) => id));
-  return participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(cluster, each) : []));
-}
-
-/** `waited` is the beginning of the first sentence: `group "a" waited 20 s in a rebalance`. */
-function describe(cluster: Cluster, { rebalance, reason, members, partitions = [], first, millis }: Wait, waited: Message): Sentences {
-  const who = say.listed(members.map((member) => memberName(cluster, member)));
-  const they = members.length === 1 ? message`that member` : message`those members`;
-  switch (reason) {
-    case 'missing-sync':
-      return [message`${waited} for its leader, ${who}`, message`the leader never sent SyncGroup`];
-    case 'slow-assignment':
-      return [message`${waited} for its leader, ${who}, to send the assignment`];
-    case 'held-sync': {
-      const isAnswered = rebalance.leader?.sync?.last !== rebalance.leader?.sync?.first;
-      return [
-        message`${waited} for its coordinator`,
-        message`the leader, ${who}, sent SyncGroup with the assignment, and got ${isAnswered ? 'the response only after' : 'no response in'} that time`,
-      ];
-    }
-    case 'expiry': {
-      const what = first === members[0]?.latest.last ? 'stopped sending heartbeats' : 'closed its connection';
-      const later = message`${say.duration(millis)} later, after its session timeout`;
-      return [
-        message`${who} ${what} without leaving ${say.group(rebalance.group)}`,
-        message`the group rebalanced without it ${later}`,
-        partitions.length > 0 && message`until then it kept ${say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions))}`,
-      ];
-    }
-    case 'late-join':
-      return [message`${waited} for ${who} to rejoin`];
-    case 'late-revocation':
-      return [message`${waited} for ${who} to revoke partitions`];
-    case 'missing-join':
-      return [message`${waited} for ${who}`, message`${they} still sent requests, but did not rejoin`];
-    case 'session-timeout':
-      return [message`${waited} for the session timeout of ${who}`, message`${they} had gone without LeaveGroup`];
-    case 'static-member': {
-      const instanceIds = say.listed(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
-      return [
-        message`${waited} for ${who}, which did not rejoin`,
-        message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,
-        partitions.length > 0 && message`${they} got ${say.partitions(partitions)}, which nobody else reads meanwhile`,
-      ];
-    }
-    case 'initial-delay':
-      return [
-        waited,
-        message`the group was new, so its coordinator probably waited for more members, as ${say.configKey(INITIAL_DELAY)} requires`,
-      ];
-    case 'unseen-member':
-      return [waited, message`its coordinator probably waited for a member outside the capture`];
-    case 'unseen-member-or-delay':
-      return [
-        waited,
-        message`either its coordinator waited for a member outside the capture, or the group was empty and ${say.configKey(INITIAL_DELAY)} applied`,
-      ];
+  const because = (cause: Message, configKeys: string[], awaited = ' for its coordinator'): Wait => {
+    return { rebalance, members: [], millis, awaited, configKeys, text: (waited) => [waited, cause] };
+  };
+  const delay = say.configKey(INITIAL_DELAY);
+  if (generation === FIRST_GENERATION) {
+    const cause = message`the group was new, so its coordinator probably waited for more members, as ${delay} requires`;
+    return because(cause, [INITIAL_DELAY], ', probably for the initial delay');
   }
+  const unseen = message`waited for a member outside the capture`;
+  if (participants.some(({ isNew }) => isNew === false)) return because(message`its coordinator probably ${unseen}`, []);
+  return because(message`either its coordinator ${unseen}, or the group was empty and ${delay} applied`, [INITIAL_DELAY]);
+}
+
+function they(members: readonly Member[]): Message {
+  return members.length === 1 ? message`that member` : message`those members`;
 }
