@@ -4,21 +4,18 @@ import { isAfter } from '../instants.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { type Client, type Origin, originText } from './clients.ts';
-import type { Member, Status } from './members.ts';
+import { Member, type Status } from './members.ts';
 import { Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 import type { Topics } from './topics.ts';
 
-/** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
-const SESSION_TIMEOUT_MILLIS = 45_000;
-/** The default of `max.poll.interval.ms`. */
-export const POLL_INTERVAL_MILLIS = 300_000;
+export { POLL_INTERVAL_MILLIS } from './members.ts';
+
 /** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
 const REASON_LENGTH = 255;
 /** The most statuses kept for a member. A coordinator sends only one about topics, and few others. */
 const KEPT_STATUSES = 3;
-const NO_STATUSES: readonly Status[] = [];
 
 /** The part of a Streams topology from which tasks are made: task 2 reads partition 2 of each of its sources (KIP-1071). */
 export interface Subtopology {
@@ -177,27 +174,7 @@ export class Groups extends PerClusterStore {
   }
 
   #add(origin: Origin, groupId: string, memberId: string, isNew: boolean): Member {
-    const member = {
-      groupId,
-      id: memberId,
-      firstId: memberId,
-      instanceId: null,
-      origin,
-      isNew,
-      latest: origin,
-      protocol: null,
-      generation: 0,
-      sessionTimeoutMillis: SESSION_TIMEOUT_MILLIS,
-      pollIntervalMillis: POLL_INTERVAL_MILLIS,
-      steadySince: origin.last,
-      hasLostCoordinator: false,
-      fencedAt: null,
-      revocation: null,
-      assignment: null,
-      hadPartitions: false,
-      statuses: NO_STATUSES,
-      end: null,
-    };
+    const member = new Member(origin, groupId, memberId, isNew);
     this.#members.push(member);
     this.#byMemberId.set(origin.server, memberKey(groupId, memberId), member);
     this.#addClient(origin, groupId);

@@ -1,6 +1,12 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Origin } from './clients.ts';
 
+/** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
+const SESSION_TIMEOUT_MILLIS = 45_000;
+/** The default of `max.poll.interval.ms`. */
+export const POLL_INTERVAL_MILLIS = 300_000;
+const NO_STATUSES: readonly Status[] = [];
+
 /** What the coordinator of a Streams group reports in place of an error (KIP-1071). */
 export interface Status {
   /** A name of `streamsStatuses`. */
@@ -14,40 +20,48 @@ export interface Status {
  * One period of membership in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static
  * member remains the same member across restarts, unless it misses a rebalance.
  */
-export interface Member {
+export class Member {
   readonly groupId: string;
   /** The member id. A static member gets a new one at each restart. */
   id: string;
   /** The member id in its first request. The store measures the entry's size by this, because it doesn't change. */
   readonly firstId: string;
   /** Its `group.instance.id`, which makes it static (KIP-345). */
-  instanceId: string | null;
+  instanceId: string | null = null;
   /** Its first request in the capture. */
   readonly origin: Origin;
   /** The member joined with that first request, so it wasn't in the group before. */
   readonly isNew: boolean;
   latest: Origin;
   /** Null if the capture has only its commits. A consumer group may also have classic members (KIP-848). */
-  protocol: 'classic' | 'consumer' | 'share' | 'streams' | null;
+  protocol: 'classic' | 'consumer' | 'share' | 'streams' | null = null;
   /** 0 until it has been part of a generation. */
-  generation: number;
-  sessionTimeoutMillis: number;
+  generation = 0;
+  sessionTimeoutMillis = SESSION_TIMEOUT_MILLIS;
   /** Its rebalance timeout, which consumers set to `max.poll.interval.ms`. */
-  pollIntervalMillis: number;
+  pollIntervalMillis = POLL_INTERVAL_MILLIS;
   /** Since this time the member has had the same generation and the same connection to its coordinator. */
   steadySince: PacketPosition;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
-  hasLostCoordinator: boolean;
+  hasLostCoordinator = false;
   /** When it learned that another member had taken its instance id. */
-  fencedAt: PacketPosition | null;
+  fencedAt: PacketPosition | null = null;
   /** The heartbeat whose response revoked partitions; reset to null when the member gets the next epoch (KIP-848). */
-  revocation: Origin | null;
+  revocation: Origin | null = null;
   /** How many partitions it has, or active tasks in a Streams group; null where that isn't known, as during a rebalance. */
-  assignment: { readonly partitions: number; readonly since: PacketPosition } | null;
+  assignment: { readonly partitions: number; readonly since: PacketPosition } | null = null;
   /** One of its assignments in the capture was not empty. */
-  hadPartitions: boolean;
+  hadPartitions = false;
   /** The statuses in its latest heartbeat response. */
-  statuses: readonly Status[];
+  statuses: readonly Status[] = NO_STATUSES;
   /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
-  end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null;
+  end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null = null;
+
+  constructor(origin: Origin, groupId: string, id: string, isNew: boolean) {
+    this.groupId = groupId;
+    this.id = this.firstId = id;
+    this.origin = this.latest = origin;
+    this.isNew = isNew;
+    this.steadySince = origin.last;
+  }
 }

@@ -35,17 +35,18 @@ export const commits: Reader = {
     if (request === null || response === null) return;
     for (const { producerId, transactionResult } of request.markers) offsets.transactionEnded(producerId, transactionResult, origin);
   },
-  OffsetFetch({ origin, request, response }, cluster, { offsets } = cluster) {
-    for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }]) {
-      if (group === undefined) continue;
-      for (const each of topics) {
-        const topic = topicOf(each);
-        for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions)
-          if (errorCode === 0 && offset >= 0) offsets.listed({ origin, group, topic, partition, offset });
-      }
-    }
+  OffsetFetch(exchange, cluster, { offsets } = cluster) {
+    for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.listed(fetched);
   },
 };
+
+/** The offset is -1 where the group has committed none. Before version 8 a request is for one group. */
+export function* fetchedOffsets({ origin, request, response }: ReadExchange<'OffsetFetch'>) {
+  for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }])
+    for (const each of topics)
+      for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions)
+        if (group !== undefined && errorCode === 0) yield { origin, group, topic: topicOf(each), partition, offset };
+}
 
 function accepted({ origin, request, response }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>, member: Member | null): Commit[] {
   if (request === null || response === null) return [];

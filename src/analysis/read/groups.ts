@@ -6,9 +6,9 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import { type Assignment, PENDING } from '../model/participants.ts';
-import { topicOf } from './commits.ts';
+import { fetchedOffsets, topicOf } from './commits.ts';
 import { heartbeats } from './heartbeats.ts';
-import { readAssignment, readError, readInstanceId, UNKNOWN_MEMBER_ID } from './members.ts';
+import { readAssignment, readResult, removalErrors } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
@@ -23,7 +23,7 @@ export const groupMembers: Reader = {
   Heartbeat: classicMember,
   LeaveGroup({ origin, request, response }, { groups }) {
     if (request === null || response?.errorCode) return;
-    const unknown = new Set(response?.members?.flatMap(({ memberId, errorCode }) => (errorCode === UNKNOWN_MEMBER_ID ? memberId : [])));
+    const unknown = new Set(response?.members?.flatMap(({ memberId, errorCode }) => (removalErrors.has(errorCode) ? memberId : [])));
     for (const { memberId, reason } of request.members ?? [{ memberId: request.memberId, reason: null }])
       if (memberId) groups.ended(groups.seen(origin, request.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
   },
@@ -31,17 +31,12 @@ export const groupMembers: Reader = {
     if (!request?.memberId) return;
     const member = groups.seen(origin, request.groupId, request.memberId, request.generationIdOrMemberEpoch ?? 0);
     for (const each of request.topics) groups.consumes(member, topicOf(each));
-    readError(groups, member, response?.topics[0]?.partitions[0] ?? null);
+    readResult(groups, member, response?.topics[0]?.partitions[0]?.errorCode);
   },
-  OffsetFetch({ origin, request, response }, { groups, groupStarts, topics }) {
-    for (const group of response?.groups ?? [{ groupId: request?.groupId ?? '', topics: response?.topics }]) {
-      if (!groups.isMember(origin.client, group.groupId, origin.server)) continue;
-      for (const each of group.topics ?? []) {
-        const topic = topics.name(topicOf(each));
-        for (const { partitionIndex: partition, committedOffset, errorCode } of each.partitions)
-          if (errorCode === 0 && committedOffset < 0) groupStarts.uncommitted({ origin, topic, partition });
-      }
-    }
+  OffsetFetch(exchange, { groups, groupStarts, topics }) {
+    for (const { origin, group, topic, partition, offset } of fetchedOffsets(exchange))
+      if (offset < 0 && groups.isMember(origin.client, group, origin.server))
+        groupStarts.uncommitted({ origin, topic: topics.name(topic), partition });
   },
   ...heartbeats,
 };
@@ -63,12 +58,11 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   const known = groups.member(groupId, memberId, origin.server);
   const isNew = startsMembership || (known?.isNew && known.generation === 0);
   const member = groups.seen(origin, groupId, memberId, generation, startsMembership);
-  readInstanceId(groups, member, groupInstanceId, response);
   member.protocol = 'classic';
   member.sessionTimeoutMillis = request.sessionTimeoutMs;
   member.pollIntervalMillis = request.rebalanceTimeoutMs ?? request.sessionTimeoutMs;
   member.assignment = null;
-  readError(groups, member, response);
+  readResult(groups, member, response?.errorCode, groupInstanceId);
   const isConsumer = request.protocolType === 'consumer';
   const topicsIn = (metadata?: Buffer) => (isConsumer ? embedded('ConsumerProtocolSubscription', metadata)?.topics : undefined);
   const topics = topicsIn(request.protocols[0]?.metadata);
@@ -144,8 +138,7 @@ function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' |
   if (!request?.memberId) return null;
   const member = groups.seen(origin, request.groupId, request.memberId, request.generationId);
   member.protocol = 'classic';
-  readInstanceId(groups, member, request.groupInstanceId, response);
-  readError(groups, member, response);
+  readResult(groups, member, response?.errorCode, request.groupInstanceId);
   return member;
 }
 

@@ -7,7 +7,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
-import { readAssignment, readError, readInstanceId } from './members.ts';
+import { readAssignment, readResult } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
@@ -44,8 +44,7 @@ function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['pr
   if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
   const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
   member.protocol = protocol;
-  readInstanceId(groups, member, instanceId, response);
-  readError(groups, member, response);
+  readResult(groups, member, response?.errorCode, instanceId);
   if (memberEpoch < 0 && !response?.errorCode) groups.ended(member, 'left');
   if (member.end !== null || memberEpoch < 0) return null;
   if (rebalanceTimeoutMs > 0) member.pollIntervalMillis = rebalanceTimeoutMs;

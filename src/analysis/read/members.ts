@@ -1,31 +1,24 @@
+import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import { type Assignment, countPartitions } from '../model/participants.ts';
 
 // What the requests of members say in all group protocols.
 
-/** COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR */
-const coordinatorErrors: readonly unknown[] = [15, 16];
-export const UNKNOWN_MEMBER_ID = 25;
-const FENCED_INSTANCE_ID = 82;
-const FENCED_MEMBER_EPOCH = 110;
-
-export function readInstanceId(
-  groups: Groups,
-  member: Member,
-  instanceId: string | null | undefined,
-  response: { errorCode: number } | null,
-): void {
-  if (instanceId && response !== null && response.errorCode !== FENCED_INSTANCE_ID) groups.identified(member, instanceId);
-}
+const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
+export const removalErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH');
+const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
 
 export function readAssignment(groups: Groups, member: Member, assignment: Assignment, count = countPartitions(assignment)): void {
   for (const { topic } of assignment) groups.consumes(member, topic);
   groups.assigned(member, count);
 }
 
-export function readError(groups: Groups, member: Member, response: { errorCode: number } | null): void {
-  if (coordinatorErrors.includes(response?.errorCode)) member.hasLostCoordinator = true;
-  if (response?.errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.latest.last;
-  if (response?.errorCode === UNKNOWN_MEMBER_ID || response?.errorCode === FENCED_MEMBER_EPOCH) groups.ended(member, 'removed');
+/** `errorCode` is undefined without a response. `instanceId` is the `group.instance.id` in the request. */
+export function readResult(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
+  if (errorCode === undefined) return;
+  if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.latest.last;
+  else if (instanceId) groups.identified(member, instanceId);
+  if (coordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
+  if (removalErrors.has(errorCode)) groups.ended(member, 'removed');
 }
