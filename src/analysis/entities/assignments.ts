@@ -1,14 +1,8 @@
-import { indexed } from '../../base/collections.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Participant } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 import { interned } from './interned.ts';
 import { type Partition, type Topic, topicAt } from './topics.ts';
-
-/** Each member of each group, in each generation. */
-export const participantsByGroup = derived((cluster) =>
-  indexed(cluster.groups.participants.all(), ({ groupId, origin }) => groupAt(cluster, groupId, origin.server)),
-);
 
 /** The topics that a member subscribed to; null if the capture doesn't show them. */
 export function subscribedTopics(cluster: Cluster, { topics, origin }: Participant): Topic[] | null {

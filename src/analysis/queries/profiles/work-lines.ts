@@ -2,6 +2,7 @@ import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
+import type { Flow } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
@@ -45,24 +46,22 @@ export function repeats(count: number): Message {
   return count > 1 ? message` ×${say.number(count)}` : [];
 }
 
+/** `27 more were refused`; false for a count of 0. */
+function ifAny(count: number, words: string): Message | false {
+  return count > 0 && message`${say.number(count)} ${plain(words)}`;
+}
+
 function writeLines({ writes, profile }: ClientFacts): Line[] {
-  const refused = sumOf(writes, ({ flow }) => flow.recordsRefused);
-  const refusedText = refused > 0 && message`${say.number(refused)} more were refused`;
-  const aborted = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
-  const abortedText = aborted > 0 && message`${say.number(aborted)} of them were aborted`;
+  const total = (count: Extract<keyof Flow, `records${string}`>) => sumOf(writes, ({ flow }) => flow[count] ?? 0);
   const acks = profile.settings.get('acks') ?? [];
-  const duplicates = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
-  const duplicatesText =
-    duplicates > 0 &&
-    message`${say.number(duplicates)} more repeated a sequence number, so the broker acknowledged them without writing them`;
   const hasNoAcks = acks.includes('0') || writes.some(({ flow }) => flow.acks === 0);
-  const acksText = hasNoAcks && message`no response confirms ${acks.length > 1 ? 'some of ' : ''}them (acks=0)`;
-  const lines = [
-    line(
-      message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), abortedText, refusedText, duplicatesText, acksText)}`,
-      hasNoAcks && 'no-acks',
-    ),
+  const clauses = [
+    ifAny(total('recordsAborted'), 'of them were aborted'),
+    ifAny(total('recordsRefused'), 'more were refused'),
+    ifAny(total('recordsDeduplicated'), 'more repeated a sequence number, so the broker acknowledged them without writing them'),
+    hasNoAcks && message`no response confirms ${acks.length > 1 ? 'some of ' : ''}them (acks=0)`,
   ];
+  const lines = [line(message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), ...clauses)}`, hasNoAcks && 'no-acks')];
   const { magic } = profile;
   if (magic === 0) lines.push(line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format'));
   if (magic === 1) lines.push(line(message`Wrote the old record format v1, which has no headers`, 'old-record-format'));
@@ -79,9 +78,9 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
   const volume = say.joined(
     ', ',
     volumeText(reads),
-    again > 0 && message`${say.number(again)} of them read before`,
-    deliveries.deliveredAgain > 0 && message`${say.number(deliveries.deliveredAgain)} of them delivered again`,
-    aborted > 0 && message`${say.number(aborted)} of them aborted${dropsAborted ? ', which it drops' : ''}`,
+    ifAny(again, 'of them read before'),
+    ifAny(deliveries.deliveredAgain, 'of them delivered again'),
+    ifAny(aborted, dropsAborted ? 'of them aborted, which it drops' : 'of them aborted'),
   );
   const commits = commitClause(facts, reads);
   const where = say.joined(' in ', topicsOf(reads), group !== null && say.group({ id: group }));
@@ -101,10 +100,7 @@ function acknowledgementClause({ accepted, released, rejected }: DeliveryCounts)
 
 function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): Line | null {
   const most = reads.reduce((one, other) => ((other.commits?.sent ?? 0) > (one.commits?.sent ?? 0) ? other : one)).commits;
-  if (most !== null && most.sent > 0) {
-    const refusals = most.refused > 0 && message`${say.number(most.refused)} of them refused`;
-    return line(say.joined(', ', say.counted(most.sent, 'commit'), refusals));
-  }
+  if (most?.sent) return line(say.joined(', ', say.counted(most.sent, 'commit'), ifAny(most.refused, 'of them refused')));
   const { firstDelivery, lifeCycle } = profile;
   if (firstDelivery === null || !reads.some(({ flow, commits }) => flow.records > 0 && commits !== null)) return null;
   // The client may commit for topics that it fetches from brokers outside the capture.
@@ -120,13 +116,8 @@ function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRe
 function transactionLines({ transactions }: Cluster, { profile }: ClientFacts): Line[] {
   const { committed = 0, aborted = 0, timedOut = 0, open = 0 } = transactions.countsOf(profile.client) ?? {};
   if (committed + aborted + open === 0) return [];
-  const counts = say.joined(
-    ', ',
-    message`${say.number(committed)} committed`,
-    aborted > timedOut && message`${say.number(aborted - timedOut)} aborted`,
-    timedOut > 0 && message`${say.number(timedOut)} aborted by the timeout`,
-    open > 0 && message`${say.number(open)} still open`,
-  );
+  const others = [ifAny(aborted - timedOut, 'aborted'), ifAny(timedOut, 'aborted by the timeout'), ifAny(open, 'still open')];
+  const counts = say.joined(', ', message`${say.number(committed)} committed`, ...others);
   return [line(message`Transactions: ${counts}`, (timedOut > 0 || aborted > committed) && 'aborts')];
 }
 

@@ -1,10 +1,9 @@
-import { indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
-import type { Topic } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
@@ -58,15 +57,6 @@ const blockingStatuses = new Map<string, Explanation>([
 
 const failuresByClient = derived((cluster) => indexed(failuresOf(cluster), ({ origin }) => origin.client));
 
-interface IdleMembers {
-  readonly idle: readonly [Member, ...Member[]];
-  /** The size of the group when the last idle member got its empty assignment. */
-  readonly memberCount: number;
-  /** The total over all subscribed topics; NaN if unknown. */
-  readonly partitionCount: number;
-  readonly pattern: string | undefined;
-}
-
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',
   docs: {
@@ -82,11 +72,8 @@ export const assignmentEmpty: Rule = {
   },
   *find(cluster) {
     for (const membership of memberships(cluster).values()) {
-      const topics = [...(topicsByGroup(cluster).get(membership.group) ?? [])];
-      const [first, ...others] = membership.members.filter((member) => blockingStatus(member) !== undefined);
-      if (first !== undefined) yield describeStatus(cluster, membership, [first, ...others]);
-      const found = first === undefined ? detect(cluster, membership, topics) : null;
-      if (found !== null) yield describe(cluster, membership, topics, found);
+      const finding = blockedByStatus(cluster, membership) ?? idleMembers(cluster, membership);
+      if (finding !== null) yield finding;
     }
   },
 };
@@ -96,14 +83,17 @@ function blockingStatus(member: Member): Status | undefined {
 }
 
 /** A finding for the members of a Streams group whose coordinator said, in their last heartbeat, why it assigns no tasks. */
-function describeStatus(cluster: Cluster, membership: Membership, members: NonEmpty<Member>): Finding {
-  const { group } = membership;
-  const { name, detail, since } = blockingStatus(members[0]) as Status;
+function blockedByStatus(cluster: Cluster, membership: Membership): Finding | null {
+  const { group, members } = membership;
+  const status = members.map(blockingStatus).find(Boolean);
+  if (status === undefined) return null;
+  const { name, detail, since } = status;
   const { cause, action } = blockingStatuses.get(name) as Explanation;
   const blocked = members.filter((member) => blockingStatus(member)?.name === name);
   const clients = unique(blocked, ({ latest }) => latest.client);
   const { first, last } = spanOf([since.last, ...blocked.map(({ latest }) => latest.last)]);
-  const hasRecovered = membership.members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
+  const millis = elapsed(first, last);
+  const hasRecovered = members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
   const unknownTopics = clients
     .flatMap((client) => failuresByClient(cluster).get(client) ?? [])
     .filter(({ code }) => code === UNKNOWN_TOPIC);
@@ -121,15 +111,14 @@ function describeStatus(cluster: Cluster, membership: Membership, members: NonEm
     last,
     ...sentBy(since),
     ...groupFields(membership, since.first),
-    harm:
-      hasRecovered || elapsed(first, last) < LASTING_MILLIS
-        ? null
-        : { kind: 'blocked', clients: blocked.length, millis: elapsed(first, last) },
+    harm: hasRecovered || millis < LASTING_MILLIS ? null : { kind: 'blocked', clients: blocked.length, millis },
     subjects: [group, ...unknownTopics],
   };
 }
 
-function detect(cluster: Cluster, membership: Membership, topics: readonly Topic[]): IdleMembers | null {
+function idleMembers(cluster: Cluster, membership: Membership): Finding | null {
+  const { group } = membership;
+  const topics = [...(topicsByGroup(cluster).get(group) ?? [])];
   const members = membership.members.filter(({ generation }) => generation > 0);
   const empty = members.filter(
     ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(cluster, latest, assignment.since, latest.last),
@@ -140,18 +129,10 @@ function detect(cluster: Cluster, membership: Membership, topics: readonly Topic
   // The capture shows only those matches of a pattern that were assigned.
   const partitionCount = pattern === undefined ? sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN) : Number.NaN;
   const memberCount = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
-  const [first, ...others] = empty.filter((member) => idleMillis(member) > (memberCount > partitionCount ? 0 : HANDOVER_MILLIS));
-  return first === undefined ? null : { idle: [first, ...others], memberCount, partitionCount, pattern };
-}
-
-function describe(
-  cluster: Cluster,
-  membership: Membership,
-  topics: readonly Topic[],
-  { idle, memberCount, partitionCount, pattern }: IdleMembers,
-): Finding {
-  const { group } = membership;
+  const allowedMillis = memberCount > partitionCount ? 0 : HANDOVER_MILLIS;
+  const idle = empty.filter(({ assignment, latest }) => elapsed(assignment?.since ?? null, latest.last) > allowedMillis);
   const [member] = idle;
+  if (member === undefined) return null;
   const who = idle.length === 1 ? say.client(member.latest.client) : say.counted(idle.length, 'member');
   const when = idle.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
   return {
@@ -170,8 +151,4 @@ function describe(
     // The JoinGroup has the subscription that led to the assignment.
     ...groupFields(membership, cluster.groups.participants.of(member)?.join?.first),
   };
-}
-
-function idleMillis({ assignment, latest }: Member): number {
-  return elapsed(assignment?.since ?? null, latest.last);
 }
