@@ -5,7 +5,7 @@ import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { Member, type Status } from './members.ts';
-import { Participants, type Subscribed } from './participants.ts';
+import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 import type { Topics } from './topics.ts';
@@ -119,7 +119,9 @@ export class Groups extends PerClusterStore {
     member.fencedAt = null;
   }
 
-  assigned(member: Member, partitions: number): void {
+  /** For a Streams group `partitions` counts the tasks, whose topics may be unknown. */
+  assigned(member: Member, assignment: Assignment, partitions = countPartitions(assignment)): void {
+    for (const { topic } of assignment) this.consumes(member, topic);
     if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.latest.last };
     member.hadPartitions ||= partitions > 0;
   }

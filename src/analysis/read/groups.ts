@@ -8,7 +8,7 @@ import type { Member } from '../model/members.ts';
 import { type Assignment, PENDING } from '../model/participants.ts';
 import { fetchedOffsets, topicOf } from './commits.ts';
 import { heartbeats } from './heartbeats.ts';
-import { readAssignment, readResult, removalErrors } from './members.ts';
+import { readResult, removalErrors } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
@@ -125,7 +125,7 @@ function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
   for (const each of request.assignments) learned(each.memberId, { assignment: assignmentIn(each.assignment) });
   const assignment = assignmentIn(response.assignment);
   learned(member.id, { assignment });
-  if (assignment !== undefined) readAssignment(groups, member, assignment);
+  if (assignment !== undefined) groups.assigned(member, assignment);
 }
 
 /** Decodes an assignment. A member that the group leader left out gets zero bytes, which means no partitions. */

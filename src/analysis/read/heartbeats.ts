@@ -7,7 +7,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
-import { readAssignment, readResult } from './members.ts';
+import { readResult } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
@@ -85,7 +85,7 @@ function readChanges(
   } else if (givenCount !== undefined && givenCount < (member.assignment?.partitions ?? 0)) member.revocation = origin;
   // Partitions that other members have released are assigned without a new epoch.
   else if (before !== undefined && revocation === null) learned({ assignment: given });
-  if (givenCount !== undefined) readAssignment(groups, member, given ?? [], givenCount);
+  if (givenCount !== undefined) groups.assigned(member, given ?? [], givenCount);
 }
 
 function consumerHeartbeat(

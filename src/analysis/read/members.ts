@@ -1,18 +1,12 @@
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
-import { type Assignment, countPartitions } from '../model/participants.ts';
 
 // What the requests of members say in all group protocols.
 
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 export const removalErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH');
 const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
-
-export function readAssignment(groups: Groups, member: Member, assignment: Assignment, count = countPartitions(assignment)): void {
-  for (const { topic } of assignment) groups.consumes(member, topic);
-  groups.assigned(member, count);
-}
 
 /** `errorCode` is undefined without a response. `instanceId` is the `group.instance.id` in the request. */
 export function readResult(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {

@@ -48,15 +48,10 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
   return rejoins.filter(holds).length * 2 >= rejoins.length;
 }
 
-function loopOf(rejoins: readonly Rejoin[], commitsAllRecords: boolean | null): Loop {
-  const isRun = ({ before, after, isSameProcess }: Rejoin) => {
-    const [present, away] = [elapsed(before.origin.first, endOf(before).last), elapsed(endOf(before).last, after.origin.first)];
-    if (isSameProcess) return false;
-    return commitsAllRecords === null
-      ? before.end?.how === 'left' && away > Math.max(present, RESPAWN_MILLIS)
-      : commitsAllRecords && away > RESPAWN_MILLIS;
-  };
-  return { rejoins, commitsAllRecords, isJob: mostly(rejoins, isRun) };
+/** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */
+function isBetweenRuns({ before, after, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
+  const [present, away] = [elapsed(before.origin.first, endOf(before).last), elapsed(endOf(before).last, after.origin.first)];
+  return !isSameProcess && away > RESPAWN_MILLIS && (commitsAllRecords ?? (before.end?.how === 'left' && away > present));
 }
 
 function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
@@ -70,15 +65,15 @@ function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
   // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
   const hasStayingMember = stayingMemberTest(members);
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
-  const verdicts = new Map<Rejoin, boolean | null>();
+  const verdicts = new Map<Rejoin, boolean | null>(runs.map((run) => [lastOf(run), false]));
   // Consumers of the same generations share the partitions, so they are judged together.
   for (const together of grouped(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
     const verdict = hasDrained(lags, together);
     for (const rejoin of together) verdicts.set(rejoin, verdict);
   }
-  return runs.map((run) => {
-    const verdict = verdicts.get(lastOf(run));
-    return loopOf(run, verdict === undefined ? false : verdict);
+  return runs.map((rejoins) => {
+    const commitsAllRecords = verdicts.get(lastOf(rejoins)) ?? null;
+    return { rejoins, commitsAllRecords, isJob: mostly(rejoins, (rejoin) => isBetweenRuns(rejoin, commitsAllRecords)) };
   });
 }
 

@@ -1,6 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import { millisText } from '../../../base/text/quantities.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { message, plain } from '../../../contract/message.ts';
 import type { RequestTiming } from '../../../contract/profile-row.ts';
 import { apiNames, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
@@ -52,10 +52,11 @@ function timeLine(apiKey: number, breakdown: RequestTimeBreakdown): Line | [] {
     [ifNotable(throttledMs), 'throttled'],
     [pauseMs, 'in the client'],
   ];
-  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [message`${duration(millis)} ${plain(what)}`]));
+  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [plain(`${millisText(millis)} ${what}`)]));
   if (shown.length === 0) return [];
   const where = breakdown.connections > 1 ? ' per connection' : '';
-  const subject = pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${duration(cycle)}${where}`;
+  const subject =
+    pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${plain(millisText(cycle))}${where}`;
   const pipelined = breakdown.pipelined > breakdown.successors / 2 && plain('most are sent before the previous response');
   const isEnough = breakdown.responses >= MIN_REQUESTS;
   const isHeld = breakdown.heldWithRecords > breakdown.withRecords / 2;
@@ -67,8 +68,4 @@ function timeLine(apiKey: number, breakdown: RequestTimeBreakdown): Line | [] {
     isHeld && 'waits-for-min-bytes',
     isEnough && isFetch && (pauseMs ?? 0) >= LONG_PAUSE_MILLIS && 'long-pauses',
   );
-}
-
-function duration(millis: number): Message {
-  return plain(millisText(millis));
 }

@@ -80,16 +80,11 @@ function keepsUp({ commitsAllRecords, rejoins }: Loop): boolean {
   return commitsAllRecords === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
 }
 
-function latestClient({ rejoins }: Loop): Client {
-  return (rejoins.at(-1) as Rejoin).after.origin.client;
-}
-
 function whoRejoins(loops: readonly Loop[]): Message {
-  const [loop, ...others] = loops;
-  if (loop === undefined || others.length > 0)
-    return message`${say.counted(loops.length, 'consumer')} (${say.clients(loops.map(latestClient))})`;
-  const { id, host } = latestClient(loop);
-  const isRenamed = loop.rejoins.some(({ before }) => before.origin.client.id !== id);
+  const clients = loops.map(({ rejoins }) => (rejoins.at(-1) as Rejoin).after.origin.client);
+  if (clients.length > 1) return message`${say.counted(clients.length, 'consumer')} (${say.clients(clients)})`;
+  const { id, host } = clients[0] as Client;
+  const isRenamed = loops[0]?.rejoins.some(({ before }) => before.origin.client.id !== id);
   return isRenamed ? message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},` : say.clientOnHost({ id, host });
 }
 
