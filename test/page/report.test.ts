@@ -363,6 +363,16 @@ test('a redacted page has no name, address, folder or command, and still connect
   t.true(produced?.series.some(({ subject }) => cause?.subjects.includes(subject)));
 });
 
+test('the page advises to restore a value only if it was not restored, and tells a static value from a default', async (t) => {
+  const undone = visibleText((await pageOf(RECORDED)).html);
+  t.regex(undone, /retention.ms was 7 days again.*The old value is back/);
+  t.regex(undone, /static value/);
+  t.notRegex(undone, /restore the value/);
+  const week = describe(1, 'topic:orders', [{ key: 'retention.ms', value: '604800000' }]);
+  const standing = await pageOfTalks(connectionOnPort('ops', 1, week, alter(2, 'topic:orders', [['retention.ms', 0, '1000']])));
+  t.regex(visibleText(standing.html), /restore the value at once/);
+});
+
 const healthy = captureFile(captureOf(connectionOnPort('ui', 1, describe(0, 'topic:a', []))));
 for (const [what, args, isClear] of [
   ['a healthy capture', [healthy], true],

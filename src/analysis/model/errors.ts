@@ -12,7 +12,7 @@ import { MESSAGE_TOO_LARGE } from './splits.ts';
 /** Used in place of an error code for a response that throttled its client. */
 export const THROTTLED = 0;
 /** Clients retry within a second (`retry.backoff.max.ms`), so an error after a pause of this length begins a new episode. */
-const PAUSE_MILLIS = 10_000;
+export const PAUSE_MILLIS = 10_000;
 
 export interface NamedResource {
   /** `TOPIC`, `GROUP`, `TRANSACTIONAL_ID`, `BROKER`, … */

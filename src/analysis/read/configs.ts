@@ -41,7 +41,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         const isNone = () =>
           isClusterDefault(resource) && request.resources.every(({ configurationKeys }) => configurationKeys?.length !== 0);
         const isForAllKeys = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
-        cluster.configs.described(resource, configs, isForAllKeys && listsAllKeys(resource, configs), origin, mayExtend);
+        cluster.configs.described(resource, configs, isForAllKeys ? listsAllKeys(resource, configs) : null, origin, mayExtend);
       }
     },
   };

@@ -205,7 +205,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     effect === 'none' && 'nothing changed',
     spellingText(row),
-    effect === 'not-applied' && `no effect, ${misplacedText(row.resourceType, row.key) ?? 'the old value was still reported'}`,
+    effect === 'not-applied' && notAppliedText(row),
     row.deleted && deletionText(row.deleted, cells),
     showsNewSource && `now ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
@@ -213,6 +213,11 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     .filter(Boolean)
     .join('; ');
   return effect === 'none' ? cells.muted(text) : causes.length === 0 || effect === 'not-applied' ? cells.notable(text) : cells.plain(text);
+}
+
+function notAppliedText({ resourceType, key, by }: HistoryRow): string {
+  if (by[0]?.apiName === 'CreateTopics') return 'later descriptions have another value';
+  return `no effect, ${misplacedText(resourceType, key) ?? 'the old value was still reported'}`;
 }
 
 function actionText({ apiName, op, value }: CauseMembers, config: string, row: HistoryRow): string {

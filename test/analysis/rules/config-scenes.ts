@@ -203,7 +203,8 @@ export const configScenes: readonly Scene[] = [
     trigger: [ops(remove(1, 'retention.ms'))],
     script:
       'notice: Config retention.ms of topic "orders" was set to the default | ' +
-      'Client "ops" set retention.ms of topic "orders" to the default. The capture does not show what was set before.',
+      'Client "ops" set retention.ms of topic "orders" to the default. The capture does not show what was set before. ' +
+      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
     nearMiss: [ops(retention(0, week), remove(1, 'retention.ms'))],
   },
   {
@@ -213,7 +214,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     nearMiss: changing('retention.ms', week, '-1'),
   },
   {
@@ -221,8 +223,10 @@ export const configScenes: readonly Scene[] = [
     about: 'a cut that is undone, not a raise that is undone',
     trigger: [...changing('retention.ms', week, hour), oncall(set(14, 'retention.ms', week))],
     script:
-      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
-      'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. Client "oncall" undid the change 12 s later.',
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour (later undone) | ' +
+      'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers deleted any records beyond that limit if a retention check ran while it applied. ' +
+      'Client "oncall" undid the change 12 s later. At the end of the capture, retention.ms was 7 days again.',
     also: ['config-changed'],
     nearMiss: [...changing('retention.ms', hour, week), oncall(set(14, 'retention.ms', hour))],
   },
@@ -233,7 +237,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     nearMiss: [ops(read(1, { 'cleanup.policy': 'compact', 'retention.ms': week }), set(2, 'retention.ms', hour))],
   },
   {
@@ -243,7 +248,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from unlimited to 7 days | ' +
       'Client "ops" cut retention.ms of topic "orders" from unlimited back to the default of 7 days. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 7 days at its end, less than 1 s later.',
     nearMiss: [ops(retention(1, hour, OWN), remove(2, 'retention.ms', '1'), retention(3, week))],
   },
   {
@@ -258,7 +264,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
       'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     nearMiss: [
       ops(
         read(1, { 'log.retention.ms': null, 'log.retention.hours': '1' }, STATIC, 'broker:1'),
@@ -273,7 +280,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
       'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     nearMiss: [ops(retention(1, week, OWN), set(2, 'log.retention.ms', hour, 'broker:'))],
   },
   {
@@ -283,7 +291,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of 5 topics was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topics "t1", "t2", "t3" and 2 more from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     also: ['config-changed'],
     nearMiss: [ops(...topics(5).map((name, at) => set(at, 'retention.ms', hour, name)))],
   },
@@ -294,7 +303,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     nearMiss: [ops(...[1, 2, 3, 4].map((at) => retention(at, at % 2 === 0 ? hour : week, OWN)))],
   },
   {
@@ -304,7 +314,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, 18 s later.',
     nearMiss: [atOtherBroker(retention(1, week), retention(20, week)), ops(set(2, 'retention.ms', hour))],
   },
   {
@@ -314,7 +325,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "laptop" (User:alice) cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
     nearMiss: [ops(retention(1, week)), forwarded(alter(2, 'topic:orders', [['retention.ms', SET, hour]], { errorCode: 29 }))],
   },
   {
@@ -327,7 +339,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, 29 s later.',
     also: ['brokers-disagree'],
     nearMiss: [
       ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
@@ -341,7 +354,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'notice: 5 configs of topic "orders" were set | Client "ops" set 5 configs of topic "orders". ' +
       'It set flush.ms to 1 hour and segment.ms to 1 hour. It also set segment.jitter.ms to 1 hour. ' +
-      'The others were delete.retention.ms and file.delete.delay.ms. The capture does not show what was set before.',
+      'The others were delete.retention.ms and file.delete.delay.ms. The capture does not show what was set before. ' +
+      'As far as the capture shows, the new values still held at its end, less than 1 s later.',
     nearMiss: [ops(alter(1, 'topic:orders', manyKeys, { errorCode: 40 }))],
   },
   {
@@ -351,7 +365,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
       'Client "ops" changed min.insync.replicas of topic "orders" from 3 to 2. ' +
-      'Writes with acks=all are then acknowledged with fewer copies.',
+      'Writes with acks=all are then acknowledged with fewer copies. ' +
+      'As far as the capture shows, the value was still 2 at its end, less than 1 s later.',
     nearMiss: [...changing('min.insync.replicas', '2', '3'), oncall(set(9, 'min.insync.replicas', '2'))],
   },
   {
@@ -361,7 +376,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Unclean leader election was enabled for topic "orders" | ' +
       'Client "ops" set unclean.leader.election.enable of topic "orders" to true. ' +
-      'An out-of-sync replica may then become leader, which loses records.',
+      'An out-of-sync replica may then become leader, which loses records. ' +
+      'As far as the capture shows, the value was still true at its end, less than 1 s later.',
     nearMiss: changing('unclean.leader.election.enable', 'true', 'TRUE'),
   },
   {
@@ -371,7 +387,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Deletion of old records was enabled for topic "orders" | ' +
       'Client "ops" changed cleanup.policy of topic "orders" from compact to compact,delete. ' +
-      'Retention will then delete old records, even the latest of a key.',
+      'Retention will then delete old records, even the latest of a key. ' +
+      'As far as the capture shows, the value was still compact,delete at its end, less than 1 s later.',
     nearMiss: changing('cleanup.policy', 'compact,delete', 'compact'),
   },
   {
@@ -381,7 +398,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Compaction was enabled for topic "orders" | ' +
       'Client "ops" changed cleanup.policy of topic "orders" from delete to compact. ' +
-      'Compaction will keep only the latest record of each key.',
+      'Compaction will keep only the latest record of each key. ' +
+      'As far as the capture shows, the value was still compact at its end, less than 1 s later.',
     nearMiss: changing('cleanup.policy', 'compact,delete', 'delete, compact'),
   },
   {
@@ -390,7 +408,9 @@ export const configScenes: readonly Scene[] = [
     trigger: changing('remote.storage.enable', 'true', 'false'),
     script:
       'problem: Remote storage was disabled for topic "orders" | ' +
-      'Client "ops" changed remote.storage.enable of topic "orders" from true to false. The segments in remote storage will be deleted.',
+      'Client "ops" changed remote.storage.enable of topic "orders" from true to false. ' +
+      'The segments in remote storage will be deleted. ' +
+      'As far as the capture shows, the value was still false at its end, less than 1 s later.',
     nearMiss: changing('remote.storage.enable', 'false', 'true'),
   },
   {
@@ -400,7 +420,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: AlterConfigs reset retention.ms of topic "orders" to the default | ' +
       'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
-      'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records will be deleted sooner.',
+      'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records are then deleted sooner. ' +
+      'As far as the capture shows, the value was still 7 days at its end, 1 s later.',
     also: ['config-changed'],
     nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
   },
@@ -414,7 +435,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: AlterConfigs reset segment.ms of 5 topics to the default | ' +
       'Client "ops" used AlterConfigs on topics "t1", "t2", "t3" and 2 more, and named no configs. ' +
-      'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default.',
+      'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default. ' +
+      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
     also: ['config-changed'],
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },
@@ -425,7 +447,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
       'Client "ops" changed min.insync.replicas of topic "orders" from 2 back to the default of 1. ' +
-      'Writes with acks=all are then acknowledged with fewer copies.',
+      'Writes with acks=all are then acknowledged with fewer copies. ' +
+      'As far as the capture shows, the value was still 1 at its end, 1 s later.',
     nearMiss: [
       ops(read(1, { 'min.insync.replicas': '1' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '2' })),
     ],
@@ -437,7 +460,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" probably cut retention.ms of topic "orders" from 7 days to 1 hour. No response confirms the request. ' +
-      'Brokers delete any records beyond the new limit at their next retention check.',
+      'Brokers delete any records beyond the new limit at their next retention check. ' +
+      'As far as the capture shows, the value was still 1 hour at its end, 18 s later.',
     nearMiss: [oncall(retention(1, week)), ops({ ...set(2, 'retention.ms', hour), response: null })],
   },
   {
@@ -447,7 +471,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'notice: AlterConfigs replaced all configs of topic "orders" | ' +
       'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
-      'That API replaces all configs, so any other override is back to the default. The capture does not show which overrides existed.',
+      'That API replaces all configs, so any other override went back to the default. ' +
+      'The capture does not show which overrides existed.',
     also: ['config-changed'],
     nearMiss: [ops(allKeys(1, week, DEFAULT), replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },
@@ -458,7 +483,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
       'Client "oncall" set segment.ms of topic "orders" to 1 hour. ' +
-      `Client "ops" undid that client's changes twice, the first time after 2 s.`,
+      'Client "ops" undid that client\'s changes twice, the first time after 2 s. ' +
+      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
   },
   {
@@ -496,7 +522,8 @@ export const configScenes: readonly Scene[] = [
     trigger: changing('local.retention.ms', hour, '-2'),
     script:
       'notice: Config local.retention.ms of topic "orders" was changed to the same as retention.ms | ' +
-      'Client "ops" changed local.retention.ms of topic "orders" from 1 hour to the same as retention.ms.',
+      'Client "ops" changed local.retention.ms of topic "orders" from 1 hour to the same as retention.ms. ' +
+      'As far as the capture shows, the value was still the same as retention.ms at its end, less than 1 s later.',
     nearMiss: changing('local.retention.ms', '-2', '-2'),
   },
   {
@@ -513,7 +540,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'notice: 2 configs of broker 1 were set | Client "ops" set 2 configs of broker 1. ' +
       'It set ssl.key.password to a secret value and log.cleanup.policy by adding compact. ' +
-      'The capture does not show what was set before.',
+      'The capture does not show what was set before. ' +
+      'As far as the capture shows, the new values still held at its end, less than 1 s later.',
     also: ['secrets-readable'],
     nearMiss: [ops(alter(1, 'broker:1', [['ssl.key.password', SET, 'made-up']], { validateOnly: true }))],
   },
@@ -524,7 +552,8 @@ export const configScenes: readonly Scene[] = [
     script:
       'notice: Config leader.replication.throttled.replicas of 9 topics was set | ' +
       'Client "ops" set leader.replication.throttled.replicas of topics "t1", "t2", "t3" and 6 more, in 9 writes. ' +
-      'The first one set leader.replication.throttled.replicas to "0:0". The capture does not show what was set before.',
+      'The first one set leader.replication.throttled.replicas to "0:0". The capture does not show what was set before. ' +
+      'As far as the capture shows, the new values still held at its end, less than 1 s later.',
     nearMiss: changing('retention.ms', week, hour),
   },
   {

@@ -85,7 +85,11 @@ export const errorScenes: readonly Scene[] = [
     about: 'max.message.bytes, unlike segment.bytes',
     trigger: [ops(set(2, 'max.message.bytes', '2048')), connectionFrom('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
     script:
-      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was set | Client "ops" set max.message.bytes of topic "orders" to 2 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. This lasted until client "oncall" removed the override.',
+      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was set | ' +
+      'Client "ops" set max.message.bytes of topic "orders" to 2 KiB. ' +
+      'Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. ' +
+      'This lasted until client "oncall" removed the override, when the new value had held for 5 s. ' +
+      'At the end of the capture, max.message.bytes was the default.',
     also: ['records-refused', 'config-changed'],
     nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
   },
@@ -94,7 +98,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'a limit that the batch had met, unlike one that it exceeded anyway',
     trigger: [ops(has('max.message.bytes', '4096'), set(2, 'max.message.bytes', '1024')), tooLarge],
     script:
-      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was changed | Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded.',
+      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was changed | ' +
+      'Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. ' +
+      'Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded. ' +
+      'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
   },
@@ -103,7 +110,10 @@ export const errorScenes: readonly Scene[] = [
     about: "the brokers' default, unless the topic overrides it",
     trigger: [ops(set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
     script:
-      'problem: The cluster refused 4 records after message.max.bytes of all brokers was set | Client "ops" set message.max.bytes of all brokers to 1 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded.',
+      'problem: The cluster refused 4 records after message.max.bytes of all brokers was set | ' +
+      'Client "ops" set message.max.bytes of all brokers to 1 KiB. ' +
+      'Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded. ' +
+      'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
   },
@@ -112,7 +122,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'min.insync.replicas, unless the error came before',
     trigger: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1), write(3, TOO_FEW_REPLICAS))],
     script:
-      'problem: Produce failed once after min.insync.replicas of topic "orders" was set | Client "ops" set min.insync.replicas of topic "orders" to 2. Then Produce from client "shop" failed once with NOT_ENOUGH_REPLICAS.',
+      'problem: Produce failed once after min.insync.replicas of topic "orders" was set | ' +
+      'Client "ops" set min.insync.replicas of topic "orders" to 2. ' +
+      'Then Produce from client "shop" failed once with NOT_ENOUGH_REPLICAS. ' +
+      'As far as the capture shows, the value was still 2 at its end, 1 s later.',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1, TOO_FEW_REPLICAS), write(3, TOO_FEW_REPLICAS))],
   },
@@ -121,7 +134,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'compaction, unless it was undone long before',
     trigger: [ops(set(2, 'cleanup.policy', 'compact')), shop(write(30, 87))],
     script:
-      'problem: The cluster refused 2 records after cleanup.policy of topic "orders" was set | Client "ops" set cleanup.policy of topic "orders" to compact. Then the cluster refused 2 records from client "shop" with INVALID_RECORD.',
+      'problem: The cluster refused 2 records after cleanup.policy of topic "orders" was set | ' +
+      'Client "ops" set cleanup.policy of topic "orders" to compact. ' +
+      'Then the cluster refused 2 records from client "shop" with INVALID_RECORD. ' +
+      'As far as the capture shows, the value was still compact at its end, 28 s later.',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'cleanup.policy', 'compact'), set(4, 'cleanup.policy', 'delete')), shop(write(30, 87))],
   },
@@ -130,7 +146,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'a deleted ACL, unlike one for another operation',
     trigger: [ops(aclChange(2, 'DeleteAcls'), aclChange(5, 'CreateAcls')), denied],
     script:
-      'problem: The cluster refused 2 records after an ACL on topic "orders" was deleted | Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. This lasted until client "ops" created the ACL again.',
+      'problem: The cluster refused 2 records after an ACL on topic "orders" was deleted | ' +
+      'Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". ' +
+      'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
+      'This lasted until client "ops" created the ACL again. The change held for 3 s, and at the end of the capture the ACL existed.',
     also: ['right-missing', 'cluster-changed'],
     nearMiss: [ops(aclChange(2, 'DeleteAcls', { operation: 11 })), denied],
   },
@@ -139,7 +158,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'a DENY on a prefix, unlike one on another',
     trigger: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'ord' })), denied],
     script:
-      'problem: The cluster refused 2 records after an ACL on topic "ord" (a prefix) was created | Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED.',
+      'problem: The cluster refused 2 records after an ACL on topic "ord" (a prefix) was created | ' +
+      'Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). ' +
+      'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
+      'As far as the capture shows, this still held at its end, 1 s later.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
   },
@@ -148,7 +170,12 @@ export const errorScenes: readonly Scene[] = [
     about: 'the first ACL of a topic, unlike a further one',
     trigger: [ops(aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
     script:
-      'problem: The cluster refused 2 records after an ACL on topic "orders" was created | Client "ops" created an ACL that allows "User:bob" WRITE on topic "orders". It was probably the first ACL on topic "orders", but the capture shows only some of the ACLs. With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED.',
+      'problem: The cluster refused 2 records after an ACL on topic "orders" was created | ' +
+      'Client "ops" created an ACL that allows "User:bob" WRITE on topic "orders". ' +
+      'It was probably the first ACL on topic "orders", but the capture shows only some of the ACLs. ' +
+      'With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. ' +
+      'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
+      'As far as the capture shows, this still held at its end, 1 s later.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
   },
@@ -157,7 +184,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'a producer quota, unlike a consumer quota',
     trigger: [ops(quota(2, 'producer_byte_rate', 1024), quota(6, 'producer_byte_rate', null)), shop(throttledAt(3))],
     script:
-      'problem: Requests were throttled once after quota producer_byte_rate was set | Client "ops" set the quota producer_byte_rate of client-id "shop" to 1024 bytes per second. Then a quota throttled client "shop" for up to 4 s, once. This lasted until client "ops" removed the quota.',
+      'problem: Requests were throttled once after quota producer_byte_rate was set | ' +
+      'Client "ops" set the quota producer_byte_rate of client-id "shop" to 1024 bytes per second. ' +
+      'Then a quota throttled client "shop" for up to 4 s, once. This lasted until client "ops" removed the quota. ' +
+      'The change held for 4 s, and at the end of the capture the quota was not set.',
     also: ['throttled', 'cluster-changed'],
     nearMiss: [ops(quota(2, 'consumer_byte_rate', 1024)), shop(throttledAt(3))],
   },
@@ -251,7 +281,9 @@ export const errorScenes: readonly Scene[] = [
     about: 'quotas are matched by entity, not by position',
     trigger: [twoQuotas(0)],
     script:
-      'notice: Quota request_percentage was set for user "bob" | Client "ops" set the quota request_percentage of user "bob" to 5 percent of a thread.',
+      'notice: Quota request_percentage was set for user "bob" | ' +
+      'Client "ops" set the quota request_percentage of user "bob" to 5 percent of a thread. ' +
+      'As far as the capture shows, this still held at its end, less than 1 s later.',
     also: ['request-refused'],
     nearMiss: [twoQuotas(42)],
   },

@@ -5,9 +5,9 @@ import type { Resource } from '../../../protocol/decode/resources.ts';
 import { canonical, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Batch, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
-import { elapsed } from '../../instants.ts';
 import { isAccepted } from '../../model/configs/causes.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
+import { type ConfigValue, isStaticValue } from '../../model/configs/values.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 
@@ -40,15 +40,20 @@ export function valueMessage(key: string, value: string, rival: string | null = 
   return typed('value', value, isAmbiguous ? text : (quantity ?? text));
 }
 
+/** What applies without an override. A broker's own properties file is not a default. */
+export function fallbackMessage(resource: Resource, state: ConfigValue): Message {
+  return plain(isStaticValue(resource, state) ? 'its static value' : 'the default');
+}
+
 /** ` from 7 days to 1 hour`, ` back to the default`, with the leading space; nothing for a secret. */
-export function valuesMessage({ key, from, to, edit, isSecret }: ConfigChange): Message {
+export function valuesMessage({ resource, key, from, to, edit, isSecret }: ConfigChange): Message {
   const isRemoved = to.isSet === false && from.isSet !== false;
-  const toDefault = from.isSet ? ' back to the default' : ' to the default';
-  if (isSecret) return isRemoved ? plain(toDefault) : [];
+  const toDefault = message` ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
+  if (isSecret) return isRemoved ? toDefault : [];
   const shown = (value: string | null, rival: string | null) => (value === null ? null : valueMessage(key, value, rival));
   const [before, after] = [shown(from.value, to.value), shown(to.value, from.value)];
   if (after && isSameValue(from.value, to.value))
-    return message` ${isRemoved ? 'back to the default' : 'to an override'}, with the same value of ${after}`;
+    return message`${isRemoved ? message` back to ${fallbackMessage(resource, to)}` : ' to an override'}, with the same value of ${after}`;
   const start = before ? message` from ${before}` : [];
   // Negative values are shown as phrases, such as "unlimited".
   if (isRemoved) return message`${start}${toDefault}${after ? message`${Number(to.value) < 0 ? ', which is' : ' of'} ${after}` : ''}`;
@@ -147,14 +152,6 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
     blind.length > 0 && message`it set ${keysMessage(blind)} to the default`,
     unconfirmed,
   ];
-}
-
-/** `client "oncall" undid the change 12 s later`; null unless all the changes were undone. */
-export function undoneSentence(changes: Changes): Message | null {
-  const [{ at, next }] = changes;
-  if (next === null || !changes.every((change) => change.next?.isUndo)) return null;
-  const later = message`${say.duration(elapsed(at, next.at))} later`;
-  return next.by ? message`${say.actor(next.by)} undid the change ${later}` : message`the change was undone ${later}`;
 }
 
 /** `used AlterConfigs on topic "orders", and named only retention.ms` */

@@ -3,13 +3,15 @@ import { type Message, message, plain } from '../../../contract/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Operation } from '../../entities/operations.ts';
 import type { AnyResource } from '../../entities/resources.ts';
-import { spanOf } from '../../instants.ts';
+import { accessOutcome } from '../../inference/requests/access-outcomes.ts';
+import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { grantMessage, patternMessage } from './acl-sentences.ts';
+import { untilEndSentence } from './config-outcomes.ts';
 import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
 import { resourcesOf } from './resources.ts';
 
@@ -19,15 +21,15 @@ const MAX_DESCRIBED = 4;
 /** One finding for the operations of each combination of client, principal, API and cluster. */
 export function operationFindings(cluster: Cluster, operations: readonly Operation[]): Finding[] {
   const senderOf = ({ client, principal, apiKey, server }: Origin) => [client.serial, principal, apiKey, clusterIdOf(cluster, server)];
-  return grouped(operations, ({ origin }) => senderOf(origin)).map(operationFinding);
+  return grouped(operations, ({ origin }) => senderOf(origin)).map((own) => operationFinding(cluster, own));
 }
 
 /** The finding for operations of one client in one cluster. */
-export function operationFinding(operations: NonEmpty<Operation>): Finding {
+export function operationFinding(cluster: Cluster, operations: NonEmpty<Operation>): Finding {
   const origins = operations.map(({ origin }) => origin);
   return findingFrom(origins, {
     title: operationTitle(operations),
-    text: operationSentences(operations),
+    text: [...operationSentences(operations), accessOutcomeSentence(cluster, operations)],
     about: aboutOperations(operations),
     ...spanOf(origins.map(({ first }) => first)),
     resource: resourceOfOperation(operations[0]),
@@ -72,6 +74,25 @@ function operationSentences(operations: NonEmpty<Operation>): Sentences {
     others > 0 && message`the client made ${say.number(others)} more such changes`,
     operations.some(({ kind }) => kind === 'partitions-added') && message`record keys now map to different partitions`,
   ];
+}
+
+/** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
+export function accessOutcomeSentence(cluster: Cluster, operations: NonEmpty<Operation>): Message | null {
+  const outcomes = operations.flatMap((each) => accessOutcome(cluster, each) ?? []);
+  const [[operation], [first]] = [operations, outcomes];
+  if (first === undefined) return null;
+  const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
+  const replacement = operations.length === 1 ? first.replacement() : undefined;
+  const times = operations.map(({ origin }) => origin.first);
+  if (replaced === 0 && replacement === undefined) return untilEndSentence(cluster, plain('this still held'), times);
+  if (outcomes.some(({ target }) => target !== first.target))
+    return message`${replaced} of these ${outcomes.length} changes no longer held at the end of the capture`;
+  const { end } = first;
+  const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : plain('not set');
+  const state = typeof end === 'boolean' ? message`the ACL ${end ? 'existed' : 'did not exist'}` : message`the quota was ${quota}`;
+  if (replacement === undefined) return message`at the end of the capture, ${state}`;
+  const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.origin.first, replacement.first))}`;
+  return message`the change held for ${held}, and at the end of the capture ${state}`;
 }
 
 /** Offsets also count transaction markers and compacted records, so the numbers of records are upper bounds. */

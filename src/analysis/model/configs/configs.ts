@@ -51,7 +51,13 @@ export class Configs {
    * Records a successful DescribeConfigs result. It is merged into an identical earlier one, unless a query must tell the two times apart:
    * `mayExtend` decides that from the last packet of the earlier one.
    */
-  described(named: Resource, configs: ConfigSet, isComplete: boolean, origin: Origin, mayExtend: (at: PacketPosition) => boolean): void {
+  described(
+    named: Resource,
+    configs: ConfigSet,
+    isComplete: boolean | null,
+    origin: Origin,
+    mayExtend: (at: PacketPosition) => boolean,
+  ): void {
     const resource = this.#ensure(named, 'described resources');
     if (resource === null) return;
     const { server, last: at, client } = origin;
@@ -59,7 +65,7 @@ export class Configs {
     const open = descriptions.slice(Math.max(openFrom, descriptions.length - 4 * LOOK_BACK)).filter((other) => other.server === server);
     const same = open.find((other) => other.configs === configs && other.isComplete === isComplete && mayExtend(other.last));
     if (same === undefined) {
-      const differs = (other: ConfigSet, areComplete: boolean) =>
+      const differs = (other: ConfigSet, areComplete: boolean | null) =>
         configs.conflicts(other) || (areComplete && other.entries.length !== configs.entries.length);
       if (open.some((other) => differs(other.configs, isComplete && other.isComplete))) resource.openFrom = descriptions.length;
       const description = { server, configs, isComplete, first: at, last: at, clientId: client.id, count: 1, otherClients: null };

@@ -24,8 +24,8 @@ export interface ConfigResource extends Resource {
 export interface Description {
   readonly server: Server;
   readonly configs: ConfigSet;
-  /** All keys were requested and the server evidently lists them all, so a key that is missing is not set. */
-  readonly isComplete: boolean;
+  /** The server evidently lists all keys, so a key that is missing is not set. Null if only some keys were requested. */
+  readonly isComplete: boolean | null;
   first: PacketPosition;
   last: PacketPosition;
   /** The first client, how many results it got, and the counts of the others. */
@@ -114,7 +114,7 @@ export interface ConfigChange {
   evidence: readonly ConfigEvidence[];
   /** The broker that the change applies to, if other brokers keep another value. */
   broker: string | null;
-  /** The last response that still had the old value, where the effect is `not-applied`; null for a key that brokers ignore. */
+  /** The last response that had another value, where the effect is `not-applied`; null for a key that brokers ignore. */
   contradictedAt: PacketPosition | null;
   /** The first response with the new value. */
   shownAt: PacketPosition | null;

@@ -37,6 +37,7 @@ export class ConfigHistory {
   readonly #defaults = new Map<string, Defaults>();
   readonly #hasDefaultWrites: boolean;
   #changes: ConfigChange[] | null = null;
+  #ofKeys: ReadonlyMap<string, readonly ConfigChange[]> | null = null;
   /** By key, then by resource; filled for the keys that {@link valueAt} is asked for. */
   readonly #byKey = new Map<string, Map<string, ConfigChange[]>>();
 
@@ -81,7 +82,8 @@ export class ConfigHistory {
   #changesOf(key: string): ReadonlyMap<string, readonly ConfigChange[]> {
     let byResource = this.#byKey.get(key);
     if (byResource === undefined) {
-      const changes = this.changes.filter((change) => change.key === key && change.effect !== 'not-applied');
+      this.#ofKeys ??= indexed(this.changes, (change) => change.key);
+      const changes = this.#ofKeys.get(key)?.filter(({ effect }) => effect !== 'not-applied') ?? [];
       byResource = indexed(changes, ({ resource }) => `${resource.type} ${resource.name}`);
       this.#byKey.set(key, byResource);
     }

@@ -121,6 +121,10 @@ export class KeyHistory {
       if (isSettled && latest.by !== null && !latest.evidence.includes('described')) this.#contradict(latest, report);
       return reached;
     }
+    if (latest !== undefined && applied < changes.length && isOnlyRequested(latest)) {
+      this.#contradict(latest, report);
+      return changes.length;
+    }
     const last = before !== null && applied === changes.length ? before : current;
     if (last === null || isRepeat || (last !== before && agree(last.state, state))) {
       if (agree(this.state, state)) this.current = { state: completed(state, this.state), server, at };
@@ -223,6 +227,11 @@ export class KeyHistory {
     this.current = { state: to, server, at: notAfter };
     this.#unconfirmed = null;
   }
+}
+
+/** Whether a value is known only from a CreateTopics request. Some servers create the topic and ignore its configs. */
+function isOnlyRequested({ op, key, to, by, evidence }: ConfigChange): boolean {
+  return op === 'CREATE' && to.isSet === true && evidence.length === 1 && !isSameValue(by?.created?.get(key)?.value ?? null, to.value);
 }
 
 function operationOf({ write, edit }: Cause): ConfigChange['op'] {

@@ -35,6 +35,11 @@ export function isClusterDefault({ type, name }: Resource): boolean {
   return type === codes.BROKER && name === '';
 }
 
+/** Whether a broker's config has the value of its properties file. */
+export function isStaticValue({ type }: Resource, { source }: ConfigValue): boolean {
+  return type === codes.BROKER && source === codes.STATIC_BROKER_CONFIG;
+}
+
 /** The source that brokers report for an override of this resource. */
 export function ownSource(resource: Resource): number | null {
   return isClusterDefault(resource) ? codes.DYNAMIC_DEFAULT_BROKER_CONFIG : (ownSources.get(resource.type) ?? null);

@@ -26,7 +26,7 @@ import { compareTimes, isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { isAccepted, isCreation } from '../../model/configs/causes.ts';
 import { type ConfigChange, mayHaveEffect } from '../../model/configs/facts.ts';
-import type { ConfigValue } from '../../model/configs/values.ts';
+import { type ConfigValue, isStaticValue } from '../../model/configs/values.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { OverviewContext } from './context.ts';
@@ -169,11 +169,13 @@ function bandsOf(context: OverviewContext, steps: Changes): Band[] {
   const { writes = [] } = context.cluster.configs.get(resource.type, resource.name, server) ?? {};
   const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.first));
   const isSecret = steps.some((step) => step.isSecret);
-  const state = ({ value, isSet }: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
+  const state = (config: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
+    const { value, isSet } = config;
     const shown = value === null || isSecret ? null : context.text(valueMessage(key, value));
     if (shown === null && isSet === null && !isChanged) return { text: 'not seen', tone: 'unknown' };
+    const fallback = isStaticValue(resource, config) ? 'static value' : 'default';
     const text =
-      isSet === false ? (shown === null ? 'default' : `${shown} (default)`) : (shown ?? (isSecret ? 'secret' : 'value not seen'));
+      isSet === false ? (shown === null ? fallback : `${shown} (${fallback})`) : (shown ?? (isSecret ? 'secret' : 'value not seen'));
     return { text, tone: isChanged ? 'changed' : 'original' };
   };
   const isRestored = (to: ConfigValue) =>

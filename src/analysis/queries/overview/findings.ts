@@ -33,7 +33,7 @@ function findingOf(context: OverviewContext, { linked: { rule, finding }, wordin
     at: at && { capture: at.capture, number: at.number },
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
     subjects: [...new Set(subjectsOf(context, finding.about))],
-    action: rule.docs.action,
+    action: finding.action ?? rule.docs.action,
   };
 }
 

@@ -32,13 +32,15 @@ export const brokersDisagree: Rule = {
       const [{ resource, topic, key, sides }] = alike;
       const [one, other] = sides;
       const topics = alike.map(({ topic }) => topic);
-      const report = ({ broker, entry }: BrokerRun, rival: BrokerRun) =>
-        message`${say.broker(broker)} reports ${sourcedMessage(resource, key, entry, null, rival.entry.value)}`;
+      const report = ({ broker, entry, isLast }: BrokerRun, rival: BrokerRun) =>
+        message`${say.broker(broker)} ${isLast ? 'reports' : 'reported'} ${sourcedMessage(resource, key, entry, null, rival.entry.value)}`;
+      const changed = sides.filter(({ isLast }) => !isLast).map(({ broker }) => broker);
       yield {
         title: message`brokers report different values for ${say.configKey(key)} of ${resourcesInShort(alike)}`,
         text: [
           message`brokers disagree on ${say.configKey(key)} of ${say.topics(topics)}`,
-          message`${report(one, other)}, and ${report(other, one)}`,
+          message`${alike.length > 1 ? message`for ${say.topic(topic)}, ` : ''}${report(one, other)}, and ${report(other, one)}`,
+          changed.length > 0 && message`${say.brokers(changed)} later reported another value`,
         ],
         about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
         count: alike.length,
@@ -50,8 +52,8 @@ export const brokersDisagree: Rule = {
   },
 };
 
-/** A period in which one broker reported one value. `isOnly` means that the broker never reported another value. */
-type BrokerRun = Run & { readonly broker: Broker; readonly server: Server; readonly isOnly: boolean };
+/** A period in which one broker reported one value. `isOnly`: it never reported another one. `isLast`: its last response had this one. */
+type BrokerRun = Run & { readonly broker: Broker; readonly server: Server; readonly isOnly: boolean; readonly isLast: boolean };
 
 /** The configs of a topic on which brokers disagree, each with the runs of two such brokers. */
 function* disagreements(cluster: Cluster, resource: ConfigResource) {
@@ -61,7 +63,15 @@ function* disagreements(cluster: Cluster, resource: ConfigResource) {
   if (byBroker.length < 2) return;
   const all = byBroker.flatMap(([broker, descriptions]) =>
     [...runsOf(descriptions, (key) => keys.has(key) && !isSecretConfig(TOPIC, key)).values()].flatMap((runs) =>
-      runs.map((run): BrokerRun => ({ ...run, broker, server: descriptions[0].server, isOnly: runs.length === 1 })),
+      runs.map(
+        (run): BrokerRun => ({
+          ...run,
+          broker,
+          server: descriptions[0].server,
+          isOnly: runs.length === 1,
+          isLast: isSameValue(run.entry.value, runs.at(-1)?.entry.value ?? null),
+        }),
+      ),
     ),
   );
   const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));

@@ -10,9 +10,11 @@ import {
   valuesMessage,
   verbOf,
 } from '../../findings/wording/config-changes.ts';
+import { endSentences } from '../../findings/wording/config-outcomes.ts';
 import { originOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/config-harm.ts';
 import { elapsed } from '../../instants.ts';
+import { agree } from '../../model/configs/values.ts';
 import { changeFinding } from './shared/change-finding.ts';
 
 export const changeUndone: Rule = {
@@ -32,13 +34,18 @@ export const changeUndone: Rule = {
       const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));
       const values = conflicts.length === 1 ? valuesMessage(original) : '';
       const delay = say.duration(elapsed(original.at, undo.at));
+      const isUndone = conflicts.every((series) => series.every(({ to }, index) => index % 2 === 0 || agree(to, series[1]?.to ?? to)));
       yield {
         ...changeFinding(cluster, changes),
         title: message`two clients keep overwriting ${configsInShort(changes)}`,
         text: [
           message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
-          message`${authorMessage(undo)} undid that client's changes ${say.times(count)}, the first time after ${delay}`,
+          message`${authorMessage(undo)} ${isUndone ? 'undid' : 'overwrote'} that client's changes ${say.times(count)}, the first time after ${delay}`,
           unconfirmedSentence(original) ?? unconfirmedSentence(undo),
+          ...endSentences(
+            cluster,
+            conflicts.map((series) => series.at(-1) ?? series[0]),
+          ),
         ],
         count,
         harm: { kind: 'failed', count },

@@ -1,8 +1,7 @@
 import { grouped } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { configKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
-import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
-import { isOneCluster } from '../../entities/brokers.ts';
+import { misplacedText } from '../../../protocol/schema/config-keys.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
@@ -10,16 +9,18 @@ import {
   configsInShort,
   configsMessage,
   keysInShort,
+  keysMessage,
   resourcesInShort,
+  resourcesMessage,
   unconfirmedSentence,
   valueMessage,
 } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { type Changes, originOf } from '../../inference/configs/batches.ts';
+import { isMissing } from '../../inference/configs/outcomes.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { type ConfigChange, LOOK_BACK } from '../../model/configs/facts.ts';
-import { PROPAGATION_MILLIS } from '../../timings.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
 
@@ -40,36 +41,22 @@ export const changeWithoutEffect: Rule = {
     const all = cluster.configs.changes();
     const alike = (changes: readonly ConfigChange[], identity: (change: ConfigChange, misplaced: string | null) => unknown) =>
       grouped(changes, (change) => [originOf(cluster, change), identity(change, misplacedText(change.resource.type, change.key))]);
-    const notApplied = all.filter(({ effect }) => effect === 'not-applied');
+    // topic-differs reports the values that a new topic did not get.
+    const notApplied = all.filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
     for (const changes of alike(notApplied, ({ key, from, to }, misplaced) => [key, misplaced ?? from.value, to.isSet])) {
       const [{ by, contradictedAt }] = changes;
       yield {
         ...changeFinding(cluster, changes),
-        ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes)),
+        ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes, cluster)),
         // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
         harm: by === null ? null : { kind: 'failed', count: changes.length },
       };
     }
     const missing = all.filter((change) => isMissing(change, cluster) && replicasAfter(change, cluster) === null);
-    for (const changes of alike(missing, (_, misplaced) => misplaced))
+    for (const changes of alike(missing, ({ op }, misplaced) => [op === 'CREATE', misplaced]))
       yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
   },
 };
-
-/**
- * Whether an accepted key is missing from a later complete description. A topic's description has every key that the broker knows, set or
- * not. Other resources list some keys only once they are set.
- */
-function isMissing({ resource, key, to, effect, evidence, next, notAfter, server }: ConfigChange, cluster: Cluster): boolean {
-  if (!to.isSet || next !== null || effect === 'none' || effect === 'not-applied' || resource.type === BROKER_LOGGER) return false;
-  if (!evidence.includes('accepted') || evidence.includes('described')) return false;
-  const known = configKey(resource.type, key);
-  if (known && [known, ...known.earlier].some(({ isInternal, update }) => isInternal || update === 'dynamic-only')) return false;
-  const descriptions = cluster.configs.get(resource.type, resource.name, server)?.descriptions.slice(-LOOK_BACK) ?? [];
-  const full = descriptions.findLast((each) => each.isComplete && isOneCluster(cluster, each.server, server));
-  const lagMillis = resource.type === TOPIC ? 0 : PROPAGATION_MILLIS;
-  return full !== undefined && elapsed(notAfter, full.last) > lagMillis && full.configs.get(key) === undefined;
-}
 
 /** Brokers ignore a key that belongs to topics or clients. */
 function describeIgnored(changes: Changes) {
@@ -80,8 +67,10 @@ function describeIgnored(changes: Changes) {
 }
 
 /** Describes changes after which a broker kept reporting the old value. */
-function describeContradicted(changes: Changes) {
-  const [{ resource, key, from, to, isSecret, notAfter, contradictedAt }] = changes;
+function describeContradicted(changes: Changes, { configs }: Cluster) {
+  const [{ resource, key, from, to, isSecret, notAfter, contradictedAt, server }] = changes;
+  const end = isSecret ? null : configs.valueAt(resource, key, undefined, server);
+  const isOneResource = changes.every((change) => change.resource.name === resource.name);
   const isOneValue = to.isSet && !isSecret && changes.every((change) => change.to.value === to.value);
   const wanted = isOneValue && to.value !== null ? message` to ${valueMessage(key, to.value, from.value)}` : '';
   const old = from.value === null || isSecret ? plain('as before') : sourcedMessage(resource, key, from, null, to.value);
@@ -92,12 +81,24 @@ function describeContradicted(changes: Changes) {
       message`${actionOf(changes)}${wanted}`,
       message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
       plain('either the change had no effect, or a request outside the capture undid it'),
+      end &&
+        isOneResource &&
+        !isSameValue(end.value, from.value) &&
+        message`at the end of the capture, the value was ${valueMessage(key, end.value, from.value)}`,
     ],
   };
 }
 
 function describeMissing(changes: Changes) {
   const isOneKey = changes.every(({ key }) => key === changes[0].key);
+  if (changes[0].op === 'CREATE')
+    return {
+      title: message`DescribeConfigs did not list ${configsInShort(changes)}, which CreateTopics asked for`,
+      text: [
+        message`${authorMessage(changes[0])} created ${resourcesMessage(changes)}, and asked for ${keysMessage(changes)}`,
+        message`a later response to a request for all configs lacks ${isOneKey ? 'that key' : 'those keys'}`,
+      ],
+    };
   return {
     title: message`DescribeConfigs did not list ${configsInShort(changes)} after a change`,
     text: [

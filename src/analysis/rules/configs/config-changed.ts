@@ -2,11 +2,18 @@ import { type Message, message, plain } from '../../../contract/message.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { batchSentences, configsInShort, isShortValue, valueMessage, verbOf } from '../../findings/wording/config-changes.ts';
+import {
+  batchSentences,
+  configsInShort,
+  fallbackMessage,
+  isShortValue,
+  valueMessage,
+  verbOf,
+} from '../../findings/wording/config-changes.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, conflictingWrites, isHarmful } from '../../inference/configs/config-harm.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { changeFinding } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/change-finding.ts';
 import { isRespelled, replicasAfter, spellingSentence } from './shared/read-back.ts';
 
 export const configChanged: Rule = {
@@ -24,24 +31,25 @@ export const configChanged: Rule = {
     const harmless = alterations(cluster).filter(
       (change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, cluster),
     );
-    return batches(cluster, harmless).map((batch) => ({
-      ...changeFinding(cluster, batch.changes),
-      title: titleOf(batch),
-      text: [
-        ...batchSentences(batch),
-        remarkOn(batch.changes, cluster),
-        ...batch.changes.filter(isRespelled).slice(0, 1).map(spellingSentence),
-      ],
-    }));
+    return batches(cluster, harmless).map((batch) =>
+      findingWithOutcome(cluster, batch.changes, {
+        title: titleOf(batch),
+        text: [
+          ...batchSentences(batch),
+          remarkOn(batch.changes, cluster),
+          ...batch.changes.filter(isRespelled).slice(0, 1).map(spellingSentence),
+        ],
+      }),
+    );
   },
 };
 
 function titleOf({ changes, parts }: Batch): Message {
-  const [{ key, from, to, isSecret }] = changes;
+  const [{ resource, key, from, to, isSecret }] = changes;
   if (changes.some((change) => change.key !== key)) return message`${configsInShort(changes)} were ${verbOf(changes)}`;
   const config = message`config ${configsInShort(changes)}`;
   if (parts !== null && to.isSet === false && from.isSet !== false)
-    return message`${config} was set ${from.isSet ? 'back ' : ''}to the default`;
+    return message`${config} was set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
   const value = parts !== null && !isSecret && to.value !== null && isShortValue(to.value) && valueMessage(key, to.value, from.value);
   return message`${config} was ${verbOf(changes)}${value && !isSameValue(from.value, to.value) ? message` to ${value}` : ''}`;
 }

@@ -31,7 +31,7 @@ export const configsReplaced: Rule = {
         title: message`AlterConfigs replaced all configs of ${resourcesInShort(writes)}`,
         text: [
           message`${say.actor(first)} ${replacementAction(writes, first.edits)}`,
-          plain('that API replaces all configs, so any other override is back to the default'),
+          plain('that API replaces all configs, so any other override went back to the default'),
           plain('the capture does not show which overrides existed'),
         ],
         evidence: requestsLike(first),

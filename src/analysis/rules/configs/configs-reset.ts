@@ -5,16 +5,16 @@ import * as say from '../../findings/say.ts';
 import {
   authorMessage,
   configsInShort,
+  fallbackMessage,
   keysMessage,
   replacementAction,
   unconfirmedSentence,
-  undoneSentence,
   valueMessage,
 } from '../../findings/wording/config-changes.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
-import { changeFinding, undoingClients } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/change-finding.ts';
 
 export const configsReset: Rule = {
   code: 'configs-reset',
@@ -33,16 +33,20 @@ export const configsReset: Rule = {
       const risk = changes.map((change) => riskOf(change, cluster)).find(Boolean);
       const isMeant = changes.every((change) => isDeliberateUndo(change, named));
       const lost = parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes);
+      const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : plain('the default');
       yield {
-        ...changeFinding(cluster, changes, { keys: named.map(({ key }) => key), clients: undoingClients(changes) }),
-        title: message`AlterConfigs reset ${configsInShort(changes)} to the default`,
-        text: [
-          message`${authorMessage(first)} ${replacementAction(changes, named)}`,
-          message`that API replaces all configs, so this reset ${lost} to the default`,
-          unconfirmedSentence(first),
-          isCut ? plain('records will be deleted sooner') : risk?.consequence,
-          undoneSentence(changes),
-        ],
+        ...findingWithOutcome(cluster, changes, {
+          title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
+          text: [
+            message`${authorMessage(first)} ${replacementAction(changes, named)}`,
+            message`that API replaces all configs, so this reset ${lost} to ${fallback}`,
+            unconfirmedSentence(first),
+            isCut ? plain('records are then deleted sooner') : risk?.consequence,
+          ],
+          keys: named.map(({ key }) => key),
+          afterUndo:
+            'The lost values are back. Move the client to IncrementalAlterConfigs (KIP-339), so that it does not reset them again.',
+        }),
         harm: isMeant ? null : { kind: isCut ? 'records-lost' : 'data-at-risk', count: changes.length },
       };
     }

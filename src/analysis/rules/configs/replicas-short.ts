@@ -2,6 +2,7 @@ import { grouped, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort, valueMessage } from '../../findings/wording/config-changes.ts';
@@ -25,11 +26,12 @@ export const replicasShort: Rule = {
       const topics = alike.map(({ topic }) => topic);
       const isOneSource = alike.every((each) => each.required.source === required.source);
       const value = isOneSource ? sourcedMessage(resource, KEY, required) : valueMessage(KEY, required.value);
-      const has = message`${unique(topics, ({ name }) => name).length === 1 ? 'has' : 'have'} only ${say.counted(replicas, 'replica')}`;
+      const isWhole = topics.every((each) => hasReplicas(each, replicas));
+      const has = message`${!isWhole || unique(topics, ({ name }) => name).length === 1 ? 'has' : 'have'} only ${say.counted(replicas, 'replica')}`;
       yield {
         title: message`config ${say.configKey(KEY)} of ${resourcesInShort(alike)} exceeds the replication factor`,
         text: [
-          message`${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
+          message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
           plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
         ],
         about: { topics, configKeys: [KEY] },
@@ -42,6 +44,13 @@ export const replicasShort: Rule = {
     }
   },
 };
+
+/** Whether no partition is known to have another number of replicas. */
+function hasReplicas(topic: Topic, count: number): boolean {
+  for (let index = 1; index < (topic.partitionCount ?? 0); index++)
+    if ((topic.stateOf(index)?.replicas.length || count) !== count) return false;
+  return true;
+}
 
 function* shortTopics(cluster: Cluster) {
   const { configs } = cluster;

@@ -1,11 +1,11 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { batchSentences, resourcesInShort, undoneSentence, valueMessage } from '../../findings/wording/config-changes.ts';
+import { batchSentences, resourcesInShort, valueMessage } from '../../findings/wording/config-changes.ts';
 import { type Batch, batches } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
-import { changeFinding, undoingClients } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/change-finding.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
@@ -25,12 +25,18 @@ export const retentionCut: Rule = {
     for (const batch of batches(cluster, cuts)) {
       const { changes } = batch;
       yield {
-        ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),
-        title: titleOf(batch),
-        text: [
-          ...batchSentences(batch, 'cut'),
-          undoneSentence(changes) ?? plain('brokers delete any records beyond the new limit at their next retention check'),
-        ],
+        ...findingWithOutcome(cluster, changes, {
+          title: titleOf(batch),
+          text: [
+            ...batchSentences(batch, 'cut'),
+            changes.every(({ next }) => next !== null)
+              ? plain('brokers deleted any records beyond that limit if a retention check ran while it applied')
+              : plain('brokers delete any records beyond the new limit at their next retention check'),
+          ],
+          afterUndo:
+            'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
+            "partitions, or at the brokers' logs.",
+        }),
         until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000),
         harm: { kind: 'records-lost', count: changes.length },
       };

@@ -1,11 +1,11 @@
 import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { batchSentences, resourcesInShort, undoneSentence } from '../../findings/wording/config-changes.ts';
+import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
-import { changeFinding, undoingClients } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/change-finding.ts';
 
 export const safetyLowered: Rule = {
   code: 'safety-lowered',
@@ -27,9 +27,11 @@ export const safetyLowered: Rule = {
       for (const batch of batches(cluster, risky)) {
         const { changes } = batch;
         yield {
-          ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),
-          title: message`${risk.title} for ${resourcesInShort(changes)}`,
-          text: [...batchSentences(batch), risk.consequence, undoneSentence(changes)],
+          ...findingWithOutcome(cluster, changes, {
+            title: message`${risk.title} for ${resourcesInShort(changes)}`,
+            text: [...batchSentences(batch), risk.consequence],
+            afterUndo: 'The old value is back. Ask whoever made the change, and check whether records were lost while it applied.',
+          }),
           explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
           harm: { kind: 'data-at-risk', count: changes.length },
         };

@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { grouped, indexed, unique } from '../../../base/collections.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
@@ -16,7 +16,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../model/configs/causes.ts';
-import type { ConfigResource, ConfigWrite } from '../../model/configs/facts.ts';
+import type { ConfigResource, ConfigWrite, Description } from '../../model/configs/facts.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { writeFinding } from './shared/change-finding.ts';
 
@@ -33,6 +33,8 @@ interface Difference {
   readonly sentence: Message;
   /** Retention will delete records that the client meant to keep by compaction. */
   readonly losesRecords?: boolean;
+  /** The topic was created, and only a later description shows the difference. */
+  readonly isDescribedLater?: boolean;
 }
 
 export const topicDiffers: Rule = {
@@ -58,12 +60,15 @@ export const topicDiffers: Rule = {
       const further = differences.slice(DESCRIBED_DIFFERENCES);
       const topics = resourcesMessage(writes);
       const setting = differences.length === 1 ? (differences[0] as Difference).setting : plain('settings');
+      const isLater = differences.every((each) => each.isDescribedLater);
       yield {
         ...writeFinding(cluster, writes, keys),
-        title: message`CreateTopics did not give ${resourcesInShort(writes)} the requested ${setting}`,
+        title: isLater
+          ? message`${resourcesInShort(writes)} did not report the ${setting} that CreateTopics asked for`
+          : message`CreateTopics did not give ${resourcesInShort(writes)} the requested ${setting}`,
         text: [
           isAccepted(first)
-            ? message`${say.actor(first)} created ${topics}, but did not get what it asked for`
+            ? message`${say.actor(first)} created ${topics}, but ${isLater ? 'a later description differs from its request' : 'did not get what it asked for'}`
             : message`${say.actor(first)} asked to create ${topics}, which already existed`,
           ...differences.slice(0, DESCRIBED_DIFFERENCES).map(({ sentence }) => sentence),
           further.length > 0 && message`there were also differences in ${say.listed(further.map((each) => each.setting))}`,
@@ -99,10 +104,12 @@ function mismatches(cluster: Cluster) {
   ]);
 }
 
-function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator<Difference> {
+function* configDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
+  const { configs } = cluster;
   const { resource, edits, created, client, first, last, server } = write;
   for (const { key, value } of edits) {
-    const found = isAccepted(write) ? created?.get(key) : configs.valueAt(resource, key, last, server);
+    const later = isAccepted(write) && !created?.get(key) ? firstContradiction(write, key, cluster) : undefined;
+    const found = isAccepted(write) ? (later?.configs ?? created)?.get(key) : configs.valueAt(resource, key, last, server);
     if (value === null || !found?.value || isSameValue(found.value, value) || isSecretConfig(resource.type, key)) continue;
     // A reconciler alters the existing topic afterwards, so the difference is only temporary.
     const latest = configs.history.changesOf(resource, key, server).at(-1);
@@ -111,17 +118,38 @@ function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator
     const isKeptForever = () => configs.valueAt(resource, 'retention.ms', last, server)?.value === '-1';
     const isCorrected = latest !== undefined && isAfter(latest.at, last) && isSameValue(latest.to.value, value);
     const [seen] = allDescriptions(configs.get(resource.type, resource.name, server) as ConfigResource);
-    const isLate = latest === undefined && elapsed(last, seen?.first ?? null) > PROPAGATION_MILLIS;
+    const isLate = !later && latest === undefined && elapsed(last, seen?.first ?? null) > PROPAGATION_MILLIS;
     const remark = isCorrected ? message`corrected later` : isLate ? message`seen only later` : null;
     const has = sourcedMessage(resource, key, found, remark, value);
+    const when = later ? message`in a description ${say.duration(elapsed(last, later.first))} later, ` : [];
     yield {
       key,
       setting: say.configKey(key),
-      sentence: message`the value of ${say.configKey(key)} was ${has} instead of ${valueMessage(key, value, found.value)}`,
+      isDescribedLater: later !== undefined,
+      sentence: message`${when}the value of ${say.configKey(key)} was ${has} instead of ${valueMessage(key, value, found.value)}`,
       losesRecords: key === 'cleanup.policy' && deletes(found.value) && !deletes(value) && !isKeptForever(),
     };
   }
 }
+
+/** The first description of a new topic with this key, if no broker ever confirmed the value that CreateTopics asked for. */
+function firstContradiction(write: ConfigWrite, key: string, cluster: Cluster): Description | undefined {
+  const { resource, server, last } = write;
+  if (
+    !contradictedChanges(cluster)
+      .get(write)
+      ?.some((change) => change.key === key)
+  )
+    return undefined;
+  return cluster.configs.get(TOPIC, resource.name, server)?.descriptions.find((each) => isAfter(each.first, last) && each.configs.get(key));
+}
+
+const contradictedChanges = derived(({ configs }) =>
+  indexed(
+    configs.changes().filter(({ contradictedAt }) => contradictedAt !== null),
+    ({ by }) => by,
+  ),
+);
 
 /** The topics whose partitions or replicas were changed, or that were deleted. Their last known layout says nothing about earlier ones. */
 const reshapedTopics = derived(

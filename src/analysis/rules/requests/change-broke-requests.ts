@@ -8,15 +8,25 @@ import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/r
 import * as say from '../../findings/say.ts';
 import { aclResourceMessage } from '../../findings/wording/acl-names.ts';
 import { changeMessage, verbOf } from '../../findings/wording/config-changes.ts';
-import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from '../../findings/wording/operations.ts';
+import { endSentences, laterAuthors, outcomeSentences } from '../../findings/wording/config-outcomes.ts';
+import {
+  aboutOperations,
+  accessOutcomeSentence,
+  operationMessage,
+  operationTitle,
+  resourceOfOperation,
+} from '../../findings/wording/operations.ts';
 import { namesInQuotas, quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
 import { resourcesOf } from '../../findings/wording/resources.ts';
+import { areRestored } from '../../inference/configs/outcomes.ts';
 import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { type CausingChange, causingChanges, doubtAbout, fixOf } from '../../inference/requests/blame.ts';
 import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
+import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
+import { PAUSE_MILLIS } from '../../model/errors.ts';
 import { type ErrorSummary, effectSentence, harmOf, recoverySentence, summarize } from './shared/error-findings.ts';
 
 export const changeBrokeRequests: Rule = {
@@ -39,7 +49,8 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
   const { failures } = summary;
   const { clause, text, about, ...fields } =
     'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change, summary.failure);
-  const fix = fixOf(causingChange, failures);
+  const fix = endingChange(causingChange, summary);
+  const outcome = outcomeOf(cluster, causingChange, summary, fix);
   const doubts = failures.map((failure) => doubtAbout(cluster, causingChange, failure));
   const doubt = doubts.includes(null) ? null : doubts[0];
   const isDeletion = 'kind' in change && change.kind === 'topic-deleted';
@@ -48,16 +59,16 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
     text: [
       ...text,
       message`then ${effectSentence(summary)}`,
-      fix
-        ? message`this lasted until ${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix, causingChange))}`
-        : recoverySentence(summary),
+      fix ? fixSentence(fix, causingChange) : recoverySentence(summary),
+      ...outcome.text,
       doubt && message`the link is likely but not proven, because ${doubt}`,
     ],
     about: {
       ...about,
-      clients: [...summary.clients, ...[origin, fix?.origin].flatMap((each) => each?.client ?? [])],
+      clients: [...summary.clients, ...[origin, fix?.origin].flatMap((each) => each?.client ?? []), ...outcome.clients],
       errors: summary.codes,
     },
+    action: outcome.isUndone ? 'The change no longer applies. Ask why it was made, and check that the clients have recovered.' : undefined,
     count: summary.count,
     first: at,
     last: summary.last,
@@ -67,6 +78,29 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
     explainedBy: [change],
     subjects: [causingChange, change, ...summary.clients],
   };
+}
+
+/** The later change that ended the failures. There is none if they had already stopped before it, for whatever reason. */
+function endingChange(causingChange: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
+  const fix = fixOf(causingChange, failures);
+  if (fix === undefined || failures.every(({ recovered }) => recovered !== null && isAfter(fix.at, recovered))) return undefined;
+  return elapsed(last, fix.at) > PAUSE_MILLIS ? undefined : fix;
+}
+
+function fixSentence(fix: CausingChange, cause: CausingChange): Message {
+  const held = 'resource' in cause.change && cause.origin && fix.origin && say.duration(elapsed(cause.at, fix.at));
+  const action = message`${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix, cause))}`;
+  return message`this lasted until ${action}${held ? message`, when the new value had held for ${held}` : ''}`;
+}
+
+/** What became of the change, and the clients that this text names. */
+function outcomeOf(cluster: Cluster, causingChange: CausingChange, { failures }: ErrorSummary, fix: CausingChange | undefined) {
+  const { change, next } = causingChange;
+  // The old value may be unknown, so a last change after which the failures stopped counts as an undo.
+  const isFixed = next?.next === undefined && fixOf(causingChange, failures) !== undefined;
+  if (!('resource' in change)) return { text: [accessOutcomeSentence(cluster, [change])], clients: [], isUndone: isFixed };
+  const isUndone = areRestored(cluster, [change]) || isFixed;
+  return { text: (fix ? endSentences : outcomeSentences)(cluster, [change]), clients: laterAuthors([change]), isUndone };
 }
 
 /** The part of the finding that depends on the kind of change. `clause` ends the title, and `text` begins the text. */

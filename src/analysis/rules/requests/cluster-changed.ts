@@ -18,7 +18,7 @@ export const clusterChanged: Rule = {
   *find(cluster) {
     // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
     for (const replacement of replacements(cluster))
-      if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(replacement);
+      if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(cluster, replacement);
     const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
     yield* operationFindings(cluster, adminOperations(cluster).filter(isShown));
   },

@@ -11,6 +11,6 @@ export const topicReplaced: Rule = {
   },
   *find(cluster) {
     for (const replacement of replacements(cluster))
-      if (!replacement.wasTemporary) yield { ...replacementFinding(replacement), harm: { kind: 'records-lost', count: 1 } };
+      if (!replacement.wasTemporary) yield { ...replacementFinding(cluster, replacement), harm: { kind: 'records-lost', count: 1 } };
   },
 };

@@ -1,8 +1,11 @@
 import { unique } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../../entities/resources.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { aboutResource, type Finding, sentBy } from '../../../findings/rule.ts';
+import { laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
+import { areRestored } from '../../../inference/configs/outcomes.ts';
 import type { Client } from '../../../model/clients.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { ConfigChange, ConfigWrite } from '../../../model/configs/facts.ts';
@@ -53,7 +56,20 @@ export function writeFinding(cluster: Cluster, writes: readonly ConfigWrite[], k
   return changeFinding(cluster, events);
 }
 
-/** The clients that undid the changes; empty unless all the changes were undone. */
-export function undoingClients(changes: readonly ConfigChange[]): Client[] {
-  return changes.every(({ next }) => next?.isUndo) ? changes.flatMap(({ next }) => next?.by?.client ?? []) : [];
+/**
+ * A finding about changes, with how long they held and the values at the end of the capture. If the old values are back, the title says so,
+ * and `afterUndo` replaces the rule's advice. Only harmful changes have that.
+ */
+export function findingWithOutcome(
+  cluster: Cluster,
+  changes: readonly ConfigChange[],
+  { title, text, keys = [], afterUndo }: Pick<Finding, 'title' | 'text'> & Pick<Mentioned, 'keys'> & { readonly afterUndo?: string },
+): Finding {
+  const isUndone = afterUndo !== undefined && areRestored(cluster, changes);
+  return {
+    ...changeFinding(cluster, changes, { keys, clients: laterAuthors(changes) }),
+    title: isUndone ? message`${title} (later undone)` : title,
+    text: [...text, ...outcomeSentences(cluster, changes)],
+    action: isUndone ? afterUndo : undefined,
+  };
 }

@@ -10,7 +10,7 @@ import { operationFinding } from '../../../findings/wording/operations.ts';
 import { adjacentOperations, isTemporaryTopic } from '../../../inference/requests/operations.ts';
 import { compareTimes, elapsed } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
-import { derived } from '../../../model/cluster.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
 
 /** At most this many changed configs get a sentence of their own. */
@@ -46,12 +46,12 @@ export const replacements = derived((cluster): Replacement[] => {
   });
 });
 
-export function replacementFinding({ topic, deletion, creation, changes }: Replacement): Finding {
+export function replacementFinding(cluster: Cluster, { topic, deletion, creation, changes }: Replacement): Finding {
   const [deleter, creator] = [deletion.origin, creation.origin];
   const delay = say.duration(elapsed(deleter.first, creator.first));
   const undescribed = changes.slice(MAX_DESCRIBED).map(({ key }) => say.configKey(key));
   return {
-    ...operationFinding([deletion]),
+    ...operationFinding(cluster, [deletion]),
     title: message`${say.topic(topic)} was deleted and created again`,
     text: [
       message`${say.actor(deleter)} deleted ${say.topic(topic)}, and ${creatorMessage(deleter, creator)}created it again ${delay} later`,

@@ -1,0 +1,110 @@
+import { grouped, unique } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { isMissing, type Outcome, outcomesOf } from '../../inference/configs/outcomes.ts';
+import { elapsed, spanOf } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
+import type { Sentences } from '../rule.ts';
+import * as say from '../say.ts';
+import { fallbackMessage, resourcesMessage, valueMessage } from './config-changes.ts';
+
+/** With more different values at the end, they are counted instead of listed. */
+const MAX_LISTED = 2;
+
+/** How long changes held, and the values at the end of the capture. */
+export function outcomeSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
+  return [heldSentence(changes), ...endSentences(cluster, changes)];
+}
+
+/** The clients that {@link outcomeSentences} names. */
+export function laterAuthors(changes: readonly ConfigChange[]) {
+  return changes
+    .filter(isReplaced)
+    .slice(0, 1)
+    .flatMap(({ next }) => next?.by?.client ?? []);
+}
+
+function isReplaced({ next }: ConfigChange): boolean {
+  return next !== null && next.op !== 'CREATE';
+}
+
+/** `client "oncall" undid the change 12 s later`, for the first change that another one replaced. */
+function heldSentence(changes: readonly ConfigChange[]): Message | null {
+  const change = changes.find(isReplaced);
+  if (!change?.next) return null;
+  const { at, next } = change;
+  const isAll = changes.every((other) => other.at === at && other.next?.at === next.at && other.next.isUndo === next.isUndo);
+  const what = isAll ? 'the change' : 'one of these changes';
+  // Without its request, a change is known only to lie between two responses.
+  const when =
+    change.by && next.by
+      ? message`${say.duration(elapsed(at, next.at))} later`
+      : message`within ${say.duration(elapsed(change.notBefore, next.notAfter))}`;
+  // The last value is in the sentence on the end of the capture.
+  const isBetween = changes.length === 1 && next.next !== null && !next.isUndo && !next.isSecret;
+  const value = isBetween && next.to.value !== null ? message` with ${valueMessage(next.key, next.to.value, change.to.value)}` : '';
+  if (next.by === null) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'}${value} ${when}`;
+  return message`${say.actor(next.by)} ${next.isUndo ? 'undid' : 'overwrote'} ${what}${value} ${when}`;
+}
+
+/** The values at the end of the capture. Nothing for a key that brokers don't list, since its value is unknown. */
+export function endSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
+  const all = outcomesOf(cluster, changes).filter(({ last }) => !isMissing(last, cluster));
+  const [deleted, existing] = [all.filter(({ deletedAt }) => deletedAt !== null), all.filter(({ deletedAt }) => deletedAt === null)];
+  return [existing.length > 0 && valuesAtEnd(cluster, existing), deletionSentence(deleted)];
+}
+
+function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
+  const ends = grouped(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(([outcome]) => outcome);
+  const isListed = ends.length <= MAX_LISTED && unique(ends, ({ change }) => change.key).length === ends.length;
+  if (outcomes.every(isUnchanged)) {
+    const held = ends.length === 1 ? message`the value was still ${endMessage(ends[0] as Outcome)}` : plain('the new values still held');
+    return untilEndSentence(
+      cluster,
+      held,
+      outcomes.map(({ change }) => change.at),
+    );
+  }
+  if (isListed) {
+    const values = ends.map((each) => message`${say.configKey(each.change.key)} was ${endMessage(each)}${each.isRestored ? ' again' : ''}`);
+    const [{ change, last }] = outcomes as [Outcome];
+    const isLater = outcomes.length === 1 && last !== change && last !== change.next;
+    const since = isLater ? message`, as set ${say.duration(elapsed(change.at, last.at))} after this change` : '';
+    return message`at the end of the capture, ${say.listed(values)}${since}`;
+  }
+  const [kept, restored] = [outcomes.filter(isUnchanged).length, outcomes.filter(({ isRestored }) => isRestored).length];
+  const others = outcomes.length - kept - restored;
+  const counts = [
+    [kept, 'the new value'],
+    [restored, 'the old value again'],
+    [others, 'another value'],
+  ] as const;
+  const clauses = counts.flatMap(([count, value]) => (count === 0 ? [] : [message`${say.counted(count, 'config')} had ${value}`]));
+  return message`at the end of the capture, ${say.listed(clauses)}`;
+}
+
+/** Says that what `held` describes lasted from the last of some changes to the end. A change outside the capture may have ended it. */
+export function untilEndSentence({ capture }: Cluster, held: Message, changes: readonly PacketPosition[]): Message {
+  const millis = elapsed(spanOf(changes).last, capture.end);
+  const rest = millis < 1000 ? plain('less than 1 s') : say.duration(millis);
+  return message`as far as the capture shows, ${held} at its end${Number.isNaN(millis) ? '' : message`, ${rest} later`}`;
+}
+
+function isUnchanged({ change, last, end }: Outcome): boolean {
+  return last === change && (change.to.value === null || isSameValue(change.to.value, end.value));
+}
+
+function endMessage({ last, end }: Outcome): Message {
+  if (end.value !== null && !last.isSecret) return valueMessage(last.key, end.value, last.from.value);
+  return end.isSet === false ? fallbackMessage(last.resource, end) : plain(last.isSecret ? 'a secret' : 'the result of that edit');
+}
+
+function deletionSentence(outcomes: readonly Outcome[]): Message | null {
+  const [first] = outcomes;
+  if (first === undefined) return null;
+  const topics = unique(outcomes, ({ change }) => change.resource.name).length;
+  if (topics > 1) return message`${topics} of the topics were deleted later`;
+  return message`${resourcesMessage([first.change])} was deleted ${say.duration(elapsed(first.change.at, first.deletedAt))} after the change`;
+}

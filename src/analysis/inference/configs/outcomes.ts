@@ -1,0 +1,74 @@
+import { indexed } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { configKey } from '../../../protocol/schema/config-keys.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
+import { isOneCluster } from '../../entities/brokers.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { type ConfigChange, LOOK_BACK, mayHaveEffect } from '../../model/configs/facts.ts';
+import type { ConfigValue } from '../../model/configs/values.ts';
+import { PROPAGATION_MILLIS } from '../../timings.ts';
+import { adminOperations } from '../requests/operations.ts';
+
+/** What became of a config after a change. */
+export interface Outcome {
+  readonly change: ConfigChange;
+  /** The last change of the same config, which may be `change` itself. */
+  readonly last: ConfigChange;
+  /** The state at the end of the capture. */
+  readonly end: ConfigValue;
+  /** At the end, the config is as it was before `change`. */
+  readonly isRestored: boolean;
+  /** When the topic was deleted after `change`; null if it was not, or if the resource is no topic. */
+  readonly deletedAt: PacketPosition | null;
+}
+
+/** The last change of each config, by each of its earlier changes. */
+const lastChanges = derived(({ configs }) => {
+  const found = new Map<ConfigChange, ConfigChange>();
+  for (const change of configs.changes().toReversed()) if (change.next !== null) found.set(change, found.get(change.next) ?? change.next);
+  return found;
+});
+
+const deletions = derived((cluster) => indexed(adminOperations(cluster), (each) => (each.kind === 'topic-deleted' ? each.topic : null)));
+
+/** One outcome for each config among the changes, for its earliest change. */
+export function outcomesOf(cluster: Cluster, changes: readonly ConfigChange[]): Outcome[] {
+  const byLast = indexed(changes, (change) => lastChanges(cluster).get(change) ?? change);
+  return Array.from(byLast, ([last, [change]]) => {
+    const { resource, key, from, at, server } = change;
+    // A config without an override follows the default, which may have changed since.
+    const end = (last.to.isSet === false && cluster.configs.valueAt(resource, key, undefined, server)) || last.to;
+    const ofTopic = resource.type === TOPIC ? deletions(cluster).get(topicOfConfig(cluster, change)) : undefined;
+    const deletedAt = ofTopic?.find(({ origin }) => isAfter(origin.first, at))?.origin.first ?? null;
+    const isAsBefore = isSameValue(from.value, end.value) || (from.isSet === false && end.isSet === false);
+    return { change, last, end, deletedAt, isRestored: last !== change && deletedAt === null && isAsBefore };
+  });
+}
+
+/** Whether all these configs are as they were before, at the end of the capture. */
+export function areRestored(cluster: Cluster, changes: readonly ConfigChange[]): boolean {
+  return outcomesOf(cluster, changes).every(({ isRestored }) => isRestored);
+}
+
+/**
+ * Whether an accepted key is missing from a later complete description. A topic's description has every key that the broker knows, set or
+ * not. Other resources list some keys only once they are set.
+ */
+export function isMissing(change: ConfigChange, cluster: Cluster): boolean {
+  const { resource, key, to, op, by, evidence, next, notAfter, server } = change;
+  if (!to.isSet || next !== null || !mayHaveEffect(change) || resource.type === BROKER_LOGGER) return false;
+  if (!evidence.includes('accepted') || evidence.includes('described')) return false;
+  const known = configKey(resource.type, key);
+  if (known && [known, ...known.earlier].some(({ isInternal, update }) => isInternal || update === 'dynamic-only')) return false;
+  const descriptions = cluster.configs.get(resource.type, resource.name, server)?.descriptions.slice(-LOOK_BACK) ?? [];
+  // Any response to a request for all keys counts against a value that only a CreateTopics request shows.
+  const isOnlyRequested = op === 'CREATE' && !by?.created?.get(key);
+  const full = descriptions.findLast(
+    (each) => (isOnlyRequested ? each.isComplete !== null : each.isComplete) && isOneCluster(cluster, each.server, server),
+  );
+  const lagMillis = resource.type === TOPIC ? 0 : PROPAGATION_MILLIS;
+  return full !== undefined && elapsed(notAfter, full.last) > lagMillis && full.configs.get(key) === undefined;
+}
