@@ -3,9 +3,7 @@ import type { Software } from './profile-row.ts';
 
 /** How a profile shows a setting. */
 export interface Setting {
-  /** The default of `ProducerConfig` or `ConsumerConfig` in Kafka 4. The short form of a profile omits a setting with this value. */
-  readonly javaDefault?: string;
-  /** The short form always omits it, because its other lines already show it or it rarely causes problems. */
+  /** The short form of a profile omits it, because its other lines already show it. */
   readonly isMinor?: true;
   /** Its name in librdkafka, if librdkafka doesn't accept the Java client's key (CONFIGURATION.md of librdkafka). */
   readonly librdkafkaKey?: string;
@@ -16,27 +14,26 @@ export interface Setting {
 }
 
 const table = {
-  acks: { javaDefault: 'all', standardValues: /^(all|-?\d+)$/ },
+  acks: { standardValues: /^(all|-?\d+)$/ },
   'client.rack': {},
   'compression.type': { isMinor: true, standardValues: /^(none|gzip|snappy|lz4|zstd)$/ },
-  'enable.idempotence': { javaDefault: 'true', standardValues: /^(true|false)$/ },
-  'fetch.max.bytes': { isMinor: true },
-  'fetch.max.wait.ms': { javaDefault: '500', librdkafkaKey: 'fetch.wait.max.ms' },
-  'fetch.min.bytes': { javaDefault: '1' },
+  'enable.idempotence': { standardValues: /^(true|false)$/ },
+  'fetch.max.bytes': {},
+  'fetch.max.wait.ms': { librdkafkaKey: 'fetch.wait.max.ms' },
+  'fetch.min.bytes': {},
   'group.id': { isMinor: true, kind: 'group' },
   'group.instance.id': {},
   'group.protocol': { standardValues: /^(consumer|streams)$/ },
   'group.remote.assignor': { standardValues: /^(uniform|range)$/ },
-  'isolation.level': { javaDefault: 'read_uncommitted', standardValues: /^read_(un)?committed$/ },
-  'max.partition.fetch.bytes': { isMinor: true },
-  'max.poll.interval.ms': { javaDefault: '300000' },
+  'isolation.level': { standardValues: /^read_(un)?committed$/ },
+  'max.partition.fetch.bytes': {},
+  'max.poll.interval.ms': {},
   'partition.assignment.strategy': {
-    javaDefault: 'range,cooperative-sticky',
     standardValues: /^((range|roundrobin|(cooperative-)?sticky|stream)(,|$))+$/,
   },
   'sasl.mechanism': { isMinor: true, standardValues: /^(PLAIN|GSSAPI|OAUTHBEARER|SCRAM-SHA-(256|512))$/ },
-  'session.timeout.ms': { javaDefault: '45000' },
-  'transaction.timeout.ms': { javaDefault: '60000' },
+  'session.timeout.ms': {},
+  'transaction.timeout.ms': {},
   'transactional.id': { isMinor: true },
 } satisfies Record<string, Setting>;
 

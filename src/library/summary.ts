@@ -1,4 +1,5 @@
 import { PacketNames } from '../analysis/instants.ts';
+import { hiddenProblems } from '../analysis/queries/findings.ts';
 import { summaryRows } from '../analysis/queries/summary.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
@@ -32,6 +33,7 @@ export function summaryAnswer(
   const pass = analysisPass(scope, allReaders, allCountReaders);
   return {
     ...pass,
+    hiddenProblems: () => hiddenProblems(scope),
     rows: (record) => summaryRows(pass.observer.finish(record), record, { packets: new PacketNames(captures), showSecrets, scope }),
   };
 }

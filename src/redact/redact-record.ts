@@ -1,5 +1,5 @@
 import { argumentsOf, commandOf, redactedCommand } from '../base/text/filter-words.ts';
-import { messageOf, messageText, type TypedValue, type ValueKind } from '../contract/message.ts';
+import { type Message, messageOf, messageText, type TypedValue, type ValueKind } from '../contract/message.ts';
 import { resourceTypes } from '../protocol/schema/enums.ts';
 import { keptMembers, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
@@ -58,7 +58,7 @@ function isList(value: readonly Json[] | JsonObject): value is readonly Json[] {
 
 function redactText(member: string, text: string, parent: JsonObject, pseudonyms: Pseudonyms): string {
   const message = messageOf(parent, member);
-  if (message !== null) return messageText(message, (value) => redactValue(value, pseudonyms));
+  if (message !== null) return redactedText(message, pseudonyms);
   if (keptMembers.has(member) || SECRET_PLACEHOLDER.test(text)) return text;
   if (ENDPOINT_MEMBERS.has(member)) return pseudonyms.endpoint(text);
   if (HOST_MEMBERS.has(member)) return pseudonyms.host(text);
@@ -70,6 +70,10 @@ function redactText(member: string, text: string, parent: JsonObject, pseudonyms
 
 export function pseudonymOf(kind: ValueKind, value: string, pseudonyms: Pseudonyms): string {
   return kind === 'host' || kind === 'endpoint' || kind === 'principal' ? pseudonyms[kind](value) : pseudonyms.of(kind, value);
+}
+
+export function redactedText(message: Message, pseudonyms: Pseudonyms): string {
+  return messageText(message, (value) => redactValue(value, pseudonyms));
 }
 
 function redactValue({ kind, value, shown }: TypedValue, pseudonyms: Pseudonyms): string {

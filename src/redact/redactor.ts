@@ -5,7 +5,7 @@
 //   `redact-batches.ts` for its records.
 // - `redact-record.ts` rewrites output rows and the texts of diagnostics.
 
-import type { ValueKind } from '../contract/message.ts';
+import type { Message, ValueKind } from '../contract/message.ts';
 import type { Diagnostic } from '../diagnostics.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
@@ -17,7 +17,7 @@ import { pseudonymAt } from './frame-pseudonyms.ts';
 import { linkedPseudonymAt } from './linked-names.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 import { redactDecoded } from './redact-frame.ts';
-import { pseudonymOf, redactMessage, redactRow } from './redact-record.ts';
+import { pseudonymOf, redactedText, redactMessage, redactRow } from './redact-record.ts';
 
 const SIZE_BYTES = 4;
 
@@ -68,6 +68,10 @@ export class Redactor {
   }
 
   readonly value = (kind: ValueKind, value: string): string => pseudonymOf(kind, value, this.#pseudonyms);
+
+  message(message: Message): string {
+    return redactedText(message, this.#pseudonyms);
+  }
 
   row<Row extends object>(row: Row): Row {
     return redactRow(row, this.#pseudonyms);

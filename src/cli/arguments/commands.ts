@@ -46,6 +46,23 @@ export const NAMED_COMMANDS: readonly Command[] = [
     load: () => import('../commands/summary.ts'),
   }),
   defineCommand({
+    name: 'describe',
+    inputs: 'CAPTURE..',
+    describe: 'Show one page of facts about a topic, group, client or broker',
+    about:
+      'Shows what captures prove about one topic, group, client or broker: first what went wrong, then its configs or settings, ' +
+      'partitions, offsets, members, requests and connections. Without a subject, it shows the configs that are overridden, and an index.',
+    examples: [
+      ['$0 describe capture.pcap', 'the overridden configs, and an index'],
+      ['$0 describe --topic orders capture.pcap', 'one topic'],
+      ['$0 describe --client-id billing capture.pcap', 'one client; also --group and --resource broker:1'],
+      ['$0 describe --key retention.ms capture.pcap', 'one config of all resources'],
+    ],
+    options: options.describeOptions,
+    keepsModel: true,
+    load: () => import('../commands/describe.ts'),
+  }),
+  defineCommand({
     name: 'traffic',
     inputs: 'CAPTURE..',
     describe: 'Show producers, consumers and consumer lag',

@@ -77,6 +77,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
        kafka-dissect COMMAND [options] CAPTURE..
 
   summary CAPTURE             what went wrong, and why
+  describe CAPTURE            overridden configs; with --topic, all about one
   trace CAPTURE               what clients did, step by step
   traffic CAPTURE             producers, consumers and lag
   timeline CAPTURE            who changed which config, and when
@@ -90,9 +91,8 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   -i eth0 --filter 'port 9092'    capture live instead of reading files
   --topic orders              only this topic; also --group, --resource broker:1
   --key retention.ms          only this config; also '*.ms'
-  --client-id billing         only this client
+  --client-id billing         only this client; --error: only its errors
   --since 18:15 --until 18:20     only this time range
-  --error                     only responses with an error
   --api all                   every Kafka API, not only DescribeConfigs
 
 kafka-dissect --help explains every option, kafka-dissect COMMAND -h a command.

@@ -1,4 +1,5 @@
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
+import type { DescribeRow } from '../../contract/description.ts';
 import type { DifferenceRow, SummaryRow, TimelineRow, UnseenRow } from '../../contract/rows.ts';
 import type { TrafficRow } from '../../contract/traffic-rows.ts';
 import { apiKeyNamed } from '../../protocol/schema/api-keys.ts';
@@ -163,7 +164,7 @@ export const showOptions = {
   ...timeOptions,
 };
 
-/** Options of the commands that print rows: summary, traffic, trace, timeline and diff. */
+/** Options of the commands that print rows: summary, describe, traffic, trace, timeline and diff. */
 export const answerOptions = {
   ...formatOptions(['table', 'ndjson', 'csv', 'markdown'], 'Output format (default: table on a terminal, ndjson otherwise)'),
   ...captureOptions,
@@ -194,6 +195,30 @@ export const summaryOptions = {
     'group',
     'profile',
   ]),
+};
+
+const {
+  principal,
+  server,
+  error,
+  status,
+  stream,
+  'non-default': nonDefault,
+  'api-version': version,
+  'slower-than': slowerThan,
+  ...unfiltered
+} = answerOptions;
+
+export const describeOptions = {
+  ...unfiltered,
+  topic: listFilter('NAME', 'Describe this topic. A pattern that matches several gives an index of them'),
+  group: listFilter('NAME', 'Describe this group'),
+  'client-id': listFilter('ID', 'Describe the clients with this client id'),
+  client: listFilter('ADDRESS', 'Describe the clients on this host'),
+  resource: listFilter('TYPE:NAME', 'Describe this resource: broker:1, broker:10.0.0.1:9092, topic:orders'),
+  key: listFilter('KEYS', "Show these config keys, also if they have their defaults: retention.ms, 'retention.*'"),
+  full: flag('Output', "Don't shorten the page to 50 lines, nor the lists of the index"),
+  rows: rowsOption<DescribeRow['type']>(['finding', 'lastValue', 'history', 'profile', 'topic', 'flow', 'partition', 'group', 'lag']),
 };
 
 export const trafficOptions = { ...answerOptions, rows: rowsOption<TrafficRow['type']>(['topic', 'flow', 'partition', 'group', 'lag']) };

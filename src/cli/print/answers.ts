@@ -1,6 +1,7 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
+import type { Answer } from '../../library/answer.ts';
 import { safeJson } from '../../output/safe-text.ts';
 import { Cells } from '../../output/tables/cells.ts';
 import type { TimeSpan } from '../../output/tables/row-times.ts';
@@ -39,11 +40,39 @@ export type ShowRows<Row> =
   // Streams the text, for more rows than should be held in memory at once.
   | { inParts(rows: Iterable<Row>, printer: TablePrinter, cells: Cells): Iterable<string> };
 
-interface Tables<Row> {
+type Answered = Pick<Answer<never>, 'scope' | 'hiddenProblems'>;
+
+interface Tables {
   readonly printer: TablePrinter;
   /** `span` is the time range of all input. */
   cells(span: TimeSpan, scope: Scope): Cells;
-  readonly show: ShowRows<Row>;
+}
+
+type RowTables<Row> = Tables & { readonly show: ShowRows<Row> };
+
+/** What it takes to print tables for a terminal or as Markdown. */
+export async function tablesOf(parsed: AnswerArguments, run: Run): Promise<Tables> {
+  const { inputs, redactor, streams } = run;
+  const format = formatOf(parsed, streams);
+  const style = timeStyle(parsed, format);
+  const [{ TablePrinter }, { MarkdownPrinter }, { RowTimes }] = await Promise.all([
+    import('../../output/tables/table.ts'),
+    import('../../output/tables/markdown.ts'),
+    import('../../output/tables/row-times.ts'),
+  ]);
+  const theme = await createTerminalTheme(parsed, streams);
+  const files = {
+    captures: parsed.interface === undefined ? inputs.names.filter((name) => name !== '-') : [],
+    keyLogs: inputs.keyLogs,
+    isRedacted: redactor !== null,
+  };
+  return {
+    printer: format === 'markdown' ? new MarkdownPrinter(null, theme) : new TablePrinter(terminalWidth(streams), theme),
+    cells(span, { filter, span: { start, end } }) {
+      const chosen = filter?.window && start && end ? { firstTime: isoTime(start), lastTime: isoTime(end) } : span;
+      return new Cells(theme, new RowTimes(style, span, chosen), { ...files, filters: shownOptions(filter, run) });
+    },
+  };
 }
 
 /** Formats rows as CSV. Iterates over the rows several times, and returns their types. */
@@ -51,7 +80,7 @@ type WriteSheet = (rows: () => Iterable<object>) => Generator<string, readonly u
 
 /** Prints rows in the format that the options ask for: NDJSON, terminal tables, Markdown or CSV. */
 export class RowPrinter<Row extends object> {
-  readonly #tables: Tables<Row> | null;
+  readonly #tables: RowTables<Row> | null;
   readonly #run: Run;
   readonly #type: string | null;
   readonly #sheet: WriteSheet | null;
@@ -59,33 +88,16 @@ export class RowPrinter<Row extends object> {
   #hasLossRow = false;
 
   static async create<Row extends object>(parsed: AnswerArguments, show: ShowRows<Row>, run: Run): Promise<RowPrinter<Row>> {
-    const { inputs, redactor, streams } = run;
-    const format = formatOf(parsed, streams);
-    const style = timeStyle(parsed, format);
+    const format = formatOf(parsed, run.streams);
+    // Throws if the format can't show times in the style that was asked for.
+    timeStyle(parsed, format);
     const { rows: type = null } = parsed;
     if (format === 'ndjson') return new RowPrinter<Row>(type, null, null, run);
     if (format === 'csv') return new RowPrinter<Row>(type, null, (await import('../../output/csv.ts')).csvLines, run);
-    const [{ TablePrinter }, { MarkdownPrinter }, { RowTimes }] = await Promise.all([
-      import('../../output/tables/table.ts'),
-      import('../../output/tables/markdown.ts'),
-      import('../../output/tables/row-times.ts'),
-    ]);
-    const theme = await createTerminalTheme(parsed, streams);
-    const files = {
-      captures: parsed.interface === undefined ? inputs.names.filter((name) => name !== '-') : [],
-      keyLogs: inputs.keyLogs,
-      isRedacted: redactor !== null,
-    };
-    const cells = (span: TimeSpan, { filter, span: { start, end } }: Scope) => {
-      const chosen = filter?.window && start && end ? { firstTime: isoTime(start), lastTime: isoTime(end) } : span;
-      const question = { ...files, filters: shownOptions(filter, run) };
-      return new Cells(theme, new RowTimes(style, span, chosen), question);
-    };
-    const printer = format === 'markdown' ? new MarkdownPrinter(null, theme) : new TablePrinter(terminalWidth(streams), theme);
-    return new RowPrinter<Row>(type, { printer, cells, show }, null, run);
+    return new RowPrinter<Row>(type, { ...(await tablesOf(parsed, run)), show }, null, run);
   }
 
-  private constructor(type: string | null, tables: Tables<Row> | null, sheet: WriteSheet | null, run: Run) {
+  private constructor(type: string | null, tables: RowTables<Row> | null, sheet: WriteSheet | null, run: Run) {
     this.#type = type;
     this.#sheet = sheet;
     this.#tables = tables;
@@ -97,25 +109,26 @@ export class RowPrinter<Row extends object> {
   }
 
   /** `span` is the time range of all input. */
-  print(found: Iterable<Row>, span: TimeSpan, scope: Scope): void {
-    for (const text of this.#texts(found, span, scope)) {
+  print(found: Iterable<Row>, span: TimeSpan, answer: Answered): void {
+    for (const text of this.#texts(found, span, answer)) {
       this.#run.writer.buffer.utf8(text);
       this.#run.writer.recordEnded();
     }
   }
 
-  *#texts(found: Iterable<Row>, span: TimeSpan, scope: Scope): Generator<string> {
-    if (this.#tables !== null) return yield* this.#tableTexts(this.#tables, found, span, scope);
+  *#texts(found: Iterable<Row>, span: TimeSpan, answer: Answered): Generator<string> {
+    if (this.#tables !== null) return yield* this.#tableTexts(this.#tables, found, span, answer);
     if (this.#sheet !== null) {
       // A generator can be read only once.
       const rows = 'next' in found ? [...found] : found;
       const types = yield* this.#sheet(() => this.#chosen(rows));
       if (types.length > 1) this.#run.note([`this CSV has ${types.length} tables; for one, add --rows with one of: ${types.join(', ')}`]);
     } else for (const row of this.#chosen(found)) yield `${safeJson(row)}\n`;
-    if (!this.#hasMatch) this.#run.note(noMatchLines(scope, this.#run).map((line, at) => (at === 0 ? line : `  ${line}`)));
+    if (!this.#hasMatch) this.#run.note(noMatchLines(answer.scope, this.#run).map((line, at) => (at === 0 ? line : `  ${line}`)));
   }
 
-  *#tableTexts({ printer, show, ...tables }: Tables<Row>, found: Iterable<Row>, span: TimeSpan, scope: Scope): Generator<string> {
+  *#tableTexts({ printer, show, ...tables }: RowTables<Row>, found: Iterable<Row>, span: TimeSpan, answer: Answered): Generator<string> {
+    const { scope } = answer;
     const rest = this.#chosen(found);
     const read: Row[] = [];
     for (let next = rest.next(); !next.done; next = rest.next()) {
@@ -125,7 +138,7 @@ export class RowPrinter<Row extends object> {
     const cells = tables.cells(span, scope);
     const lines = this.#hasMatch ? [] : noMatchLines(scope, this.#run);
     if (lines.length > 0) return yield* lines.map((line, at) => printer.text(at === 0 ? cells.notable(line) : cells.plain(line)));
-    if (scope.filter !== null) yield printer.text(cells.notable(filterHeading(scope.filter, scope, this.#run)));
+    if (scope.filter !== null) yield printer.text(cells.notable(filterHeading(scope.filter, answer.hiddenProblems?.() ?? 0, this.#run)));
     if ('inParts' in show) yield* show.inParts(joined(read, rest), printer, cells);
     else yield show([...read, ...rest], printer, cells);
     if (this.#hasLossRow && this.#run.streams.terminal !== null) this.#run.markReported(Object.keys(diagnosticCodes) as DiagnosticCode[]);

@@ -3,6 +3,7 @@ import { filterWords, type OptionWords, withOptions, withPlaceholders } from '..
 import { unwrapped } from '../../base/text/no-break.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { commandText } from '../../base/text/shell.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
@@ -20,7 +21,7 @@ export function filterText(filter: Filter, run: Run): string {
 }
 
 /** The first line of filtered output. It counts the hidden problems, so that a short result isn't mistaken for a healthy cluster. */
-export function filterHeading(filter: Filter, { hiddenProblems }: Scope, run: Run): string {
+export function filterHeading(filter: Filter, hiddenProblems: number, run: Run): string {
   return `Filter: ${filterText(filter, run)}${hiddenProblems === 0 ? '' : ` (leaves out ${counted(hiddenProblems, 'problem')})`}`;
 }
 
@@ -38,7 +39,10 @@ export function filterHints(filter: Filter, span: TimeSpan, { redactor }: Run): 
 export function noMatchLines(scope: Scope, run: Run): string[] {
   const { filter } = scope;
   const { record } = scope.cluster.capture;
-  if (filter === null || !record?.packets || !scope.matchesNothing) return [];
+  return filter === null || !record?.packets || !scope.matchesNothing ? [] : nothingMatches(filter, record, run);
+}
+
+export function nothingMatches(filter: Filter, record: SummaryRecord, run: Run): string[] {
   const tls = undecryptedCount(record);
   return [
     `Nothing matches ${filterText(filter, run)}.`,

@@ -1,4 +1,5 @@
 import { gzipSync } from 'node:zlib';
+import { hiddenProblems } from '../../analysis/queries/findings.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { many } from '../../base/text/quantities.ts';
 import type { Filter } from '../../filters/filter.ts';
@@ -26,7 +27,7 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
     read: (pass: Pass) => run.read(pass),
     onAnalysed(scope: Scope) {
       isAnalysisInterrupted = run.isInterrupted;
-      if (filter !== null) heading = noMatchLines(scope, run).join(' ') || filterHeading(filter, scope, run);
+      if (filter !== null) heading = noMatchLines(scope, run).join(' ') || filterHeading(filter, hiddenProblems(scope), run);
     },
     readAgain: inputs.canReadAgain ? readAgain : null,
   };

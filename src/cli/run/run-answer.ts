@@ -19,5 +19,5 @@ export async function printAnswer<Row extends object>(
   const record = await run.read(answer);
   // If no capture could be read, print no tables. NDJSON and CSV still get the row that reports the failure.
   const isUnread = record.packets === 0 && record.lost['capture-unreadable'] !== undefined;
-  if (!isUnread || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer.scope);
+  if (!isUnread || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);
 }

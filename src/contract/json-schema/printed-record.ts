@@ -1,5 +1,6 @@
 import type { AccessChangeRow } from '../access-rows.ts';
 import type { ConfigRecord } from '../config-row.ts';
+import type { LastValueRow } from '../description.ts';
 import type { ExchangeDetailRecord } from '../exchange-detail.ts';
 import type { FrameLine } from '../frame-line.ts';
 import type { DiagnosticRecord, ExchangeRecord, SummaryRecord } from '../records.ts';
@@ -19,6 +20,7 @@ export type PrintedRecord =
   | DifferenceRow
   | UnseenRow
   | TrafficRow
+  | LastValueRow
   | StepRow
   | FrameLine
   | ExchangeDetailRecord;

@@ -14,15 +14,23 @@ const BLOCK_MARK = /^[#+-]|(?<=^\d+)[.)](?= |$)/;
 
 /** Prints tables as GitHub Flavored Markdown, for tickets. Optional columns are omitted. */
 export class MarkdownPrinter extends TablePrinter {
-  override print({ title, note, columns, rows }: Table): string {
+  override print(table: Table): string {
+    const { columns, rows } = table;
     if (rows.length === 0) return '';
     const lines = [
       columns.map(({ heading }) => inline({ text: heading })),
       columns.map(({ isNumber }) => (isNumber ? '---:' : '---')),
       ...rows.map((row) => row.map(({ text }) => inline({ text }))),
     ];
-    const head = `## ${inline({ text: title })}\n\n${note ? this.text({ text: note }) : ''}`;
-    return head + lines.map((cells) => `| ${cells.filter((_, index) => !columns[index]?.isExtra).join(' | ')} |\n`).join('');
+    return this.heading(table) + lines.map((cells) => `| ${cells.filter((_, index) => !columns[index]?.isExtra).join(' | ')} |\n`).join('');
+  }
+
+  override heading({ title, note }: Pick<Table, 'title' | 'note'>): string {
+    return `## ${inline({ text: title })}\n\n${note ? this.text({ text: note }) : ''}`;
+  }
+
+  override indented(cell: Cell): string {
+    return `\n${this.text(cell).trimEnd()}\n`;
   }
 
   override text(cell: Omit<Cell, 'style'>): string {

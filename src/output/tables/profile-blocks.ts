@@ -1,5 +1,6 @@
 import { sumOf } from '../../base/collections.ts';
 import { countText, many, plural } from '../../base/text/quantities.ts';
+import { JAVA_CLIENT, libraryOf } from '../../contract/client-libraries.ts';
 import { exactPattern } from '../../contract/exact-pattern.ts';
 import type { ProfileRow } from '../../contract/profile-row.ts';
 import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../contract/profile-words.ts';
@@ -19,7 +20,7 @@ type Form = 'full' | 'short' | 'title';
 export function profileBlock(row: ProfileRow, printer: TablePrinter, cells: Cells, form: Form = 'full'): string {
   const span = cells.times.clockRange(row);
   const settings = settingsText(row, form === 'full' ? form : 'short');
-  const label = form === 'full' ? 'Settings' : "Settings that differ from the Java client's defaults";
+  const label = form === 'full' ? 'Settings' : `Settings that differ from ${(libraryOf(row) ?? JAVA_CLIENT).name}'s defaults`;
   const details = [
     cells.muted([span, ...identityTexts(row)].filter(Boolean).join('  ')),
     ...row.lines.map(({ text, isUnusual }) => (isUnusual ? cells.notable(text) : cells.plain(text))),

@@ -45,6 +45,18 @@ export class TablePrinter {
     return lines.map((line) => `${paint(cell.style, line)}\n`).join('');
   }
 
+  /** The title of a table that has no rows. */
+  heading(table: Pick<Table, 'title' | 'note'>): string {
+    return `${this.#titleLines(table).join('\n')}\n`;
+  }
+
+  /** A paragraph that belongs to the table above it. */
+  indented(cell: Cell): string {
+    const lines: string[] = [];
+    addText(lines, { ...cell, text: safeText(cell.text) }, INDENT, (this.width ?? Number.POSITIVE_INFINITY) - INDENT);
+    return `${lines.join('\n')}\n`;
+  }
+
   /** An item of a nested list: a one-column bullet, with paragraphs beside it. Without a terminal it is one line. */
   item(mark: Cell, paragraphs: readonly Cell[], depth: number): string {
     const indent = INDENT + (depth + 1) * (1 + GAP);
@@ -56,7 +68,7 @@ export class TablePrinter {
     return `${' '.repeat(indent - 1 - GAP)}${paint(mark.style, mark.text)}${' '.repeat(GAP)}${lines.join(between)}\n`;
   }
 
-  #titleLines({ title, note = '' }: Table): string[] {
+  #titleLines({ title, note = '' }: Pick<Table, 'title' | 'note'>): string[] {
     const { heading, about } = this.#theme;
     const [text, beside] = [safeText(title), safeText(note)];
     const width = this.width ?? Number.POSITIVE_INFINITY;

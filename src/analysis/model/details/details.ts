@@ -1,0 +1,28 @@
+// The facts that only `describe` prints. They are kept apart from the Cluster, so that other commands don't pay for them. All of them are
+// limited to the time window of `--since` and `--until`.
+
+import { MAX_BROKER_ADDRESSES, MAX_TOPIC_NAMES } from '../../../limits.ts';
+import type { Listener } from '../brokers.ts';
+import type { Cluster } from '../cluster.ts';
+import { PerClusterStore } from '../per-cluster.ts';
+import type { Server } from '../server.ts';
+import { PartitionDetails } from './partitions.ts';
+import { RecordCounts } from './record-counts.ts';
+import { RequestLog } from './request-log.ts';
+
+export class Details extends PerClusterStore {
+  readonly requests = new RequestLog(this.limits);
+  readonly partitions = new PartitionDetails(this.limits, this.brokers);
+  readonly records = new RecordCounts(this.limits, this.brokers);
+  /** The topics that responses listed. */
+  readonly topics = this.perCluster<string, { readonly name: string; readonly server: Server }>('topics', MAX_TOPIC_NAMES);
+  /** The listeners that responses advertised, with a server that sent such a response. */
+  readonly listeners = this.perCluster<string, Omit<Listener, 'clusterId'> & { readonly server: Server }>(
+    'listeners',
+    MAX_BROKER_ADDRESSES,
+  );
+
+  constructor({ limits, brokers }: Cluster) {
+    super(limits, brokers);
+  }
+}

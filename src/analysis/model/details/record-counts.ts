@@ -1,0 +1,87 @@
+import { MAX_INSPECTED_BYTES, MAX_INSPECTED_RECORDS, MAX_TOPIC_NAMES } from '../../../limits.ts';
+import { PerClusterStore } from '../per-cluster.ts';
+import type { Server } from '../server.ts';
+
+/** In place of a partition, for a key that was seen in several. */
+const SEVERAL = -1;
+
+export type RecordSource = 'written' | 'read';
+
+/** Counts over the records that were written to one topic, or read from it. Each offset counts once. */
+export class RecordTally {
+  readonly topic: string;
+  readonly server: Server;
+  readonly source: RecordSource;
+  records = 0;
+  withoutKey = 0;
+  nullValues = 0;
+  emptyValues = 0;
+  keysInSeveralPartitions = 0;
+  /** By a digest of the key, which is never printed. */
+  readonly #partitionOfKey = new Map<string, number>();
+  /** By partition: the offset of the last batch that was written, or the offset after the highest one that was read. */
+  readonly #offsets = new Map<number, number>();
+
+  constructor(topic: string, server: Server, source: RecordSource) {
+    this.topic = topic;
+    this.server = server;
+    this.source = source;
+  }
+
+  get keys(): number {
+    return this.#partitionOfKey.size;
+  }
+
+  /** For a Produce: whether its offset is that of the partition's previous batch, as for an idempotent retry. -1 is no offset. */
+  isRepeat(partition: number, baseOffset: number): boolean {
+    const previous = this.#offsets.get(partition);
+    this.#offsets.set(partition, baseOffset);
+    return baseOffset >= 0 && baseOffset === previous;
+  }
+
+  /** For a Fetch of the offsets from `first` to before `next`: the first one above those counted so far; null if there is none. */
+  claim(partition: number, first: number, next: number): number | null {
+    const from = Math.max(first, this.#offsets.get(partition) ?? 0);
+    if (from >= next) return null;
+    this.#offsets.set(partition, next);
+    return from;
+  }
+
+  /** `valueBytes` is null for a null value. */
+  add(partition: number, keyDigest: string | null, valueBytes: number | null): void {
+    this.records++;
+    if (valueBytes === null) this.nullValues++;
+    else if (valueBytes === 0) this.emptyValues++;
+    if (keyDigest === null) {
+      this.withoutKey++;
+      return;
+    }
+    const known = this.#partitionOfKey.get(keyDigest);
+    if (known === undefined) this.#partitionOfKey.set(keyDigest, partition);
+    else if (known !== partition && known !== SEVERAL) {
+      this.#partitionOfKey.set(keyDigest, SEVERAL);
+      this.keysInSeveralPartitions++;
+    }
+  }
+}
+
+/** The tallies of the chosen topics, which share one limit. */
+export class RecordCounts extends PerClusterStore {
+  readonly tallies = this.perCluster<string, RecordTally>('topics', MAX_TOPIC_NAMES);
+  #records = 0;
+  #bytes = 0;
+
+  get isFull(): boolean {
+    return this.#records >= MAX_INSPECTED_RECORDS || this.#bytes >= MAX_INSPECTED_BYTES;
+  }
+
+  of(topic: string, server: Server, source: RecordSource): RecordTally {
+    return this.tallies.ensure(server, `${source} ${topic}`, () => new RecordTally(topic, server, source));
+  }
+
+  /** Counts one record against the limits. */
+  inspected(bytes: number): void {
+    this.#records++;
+    this.#bytes += bytes;
+  }
+}

@@ -1,0 +1,119 @@
+import { MAX_API_USAGES, MAX_SUMMARY_ROWS } from '../../../limits.ts';
+import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Call, Closing } from '../../../pipeline/kafka/exchange.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import { Store } from '../bounded.ts';
+import { type Client, type Origin, originText } from '../clients.ts';
+import { CoarseLatency } from '../coarse-latency.ts';
+
+/** A client that has used more versions of one API is fuzzing. */
+const MAX_VERSIONS = 8;
+
+/** The requests of one API that one client sent to one server. Bytes are counted without the size prefixes, as in `summary`. */
+export class ApiUsage {
+  /** The first request. */
+  readonly origin: Origin;
+  readonly versions: number[] = [];
+  requests = 0;
+  /** Not counting the requests that needed no response, or that still waited for it when the capture ended. */
+  unanswered = 0;
+  requestBytes = 0;
+  responseBytes = 0;
+  readonly latency = new CoarseLatency();
+  /** The times between the starts of consecutive requests. */
+  readonly intervals = new CoarseLatency();
+  latest: PacketPosition;
+  /** The number of responses with each error code, routine ones included. */
+  errors: Map<number, number> | null = null;
+
+  constructor(origin: Origin) {
+    this.origin = origin;
+    this.latest = origin.first;
+  }
+
+  add({ apiVersion, first, last, response, reason }: Call, requestBytes: number, responseBytes: number): void {
+    if (this.versions.length < MAX_VERSIONS && !this.versions.includes(apiVersion)) this.versions.push(apiVersion);
+    if (this.requests++ > 0) this.intervals.add(nanosBetween(this.latest, first));
+    if (isAfter(first, this.latest)) this.latest = first;
+    this.requestBytes += requestBytes;
+    this.responseBytes += responseBytes;
+    if (last !== null && response?.last) this.latency.add(nanosBetween(last, response.last));
+    else if (response === null && isMissingResponse(reason)) this.unanswered++;
+  }
+
+  failed(code: number): void {
+    this.errors ??= new Map();
+    this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
+  }
+}
+
+function isMissingResponse(reason: Call['reason']): boolean {
+  return reason !== null && reason !== 'no-answer-asked' && reason !== 'capture-ended';
+}
+
+/** One request, with what is needed to compare it with the client's other requests. */
+export interface SentRequest {
+  readonly call: Call;
+  readonly usage: ApiUsage;
+  readonly bytes: number;
+  /** How long the connection had been silent before it; NaN for the first request. */
+  readonly silenceMillis: number;
+  /** What a Produce or Fetch declared, and the topics that it or its response named. */
+  declared: { readonly acks: number | null; readonly maxWaitMs: number; readonly maxBytes: number | null } | null;
+  topics: readonly { readonly topic: string }[];
+}
+
+/** The state of an open connection. */
+export class ConnectionLog {
+  /** By API key. */
+  readonly usages: (ApiUsage | undefined)[] = [];
+  requests = 0;
+  latest: SentRequest | null = null;
+  /** The oldest request since the last response that got none. */
+  waiting: SentRequest | null = null;
+  #activeAt: PacketPosition | null = null;
+
+  sent(call: Call, usage: ApiUsage, bytes: number): void {
+    const { first, last, response, reason } = call;
+    this.requests++;
+    this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#activeAt, first), declared: null, topics: [] };
+    this.#activeAt = response?.last ?? last ?? first;
+    if (response?.last) this.waiting = null;
+    else if (reason !== null && reason !== 'no-answer-asked') this.waiting ??= this.latest;
+  }
+}
+
+/** The end of a connection that carried requests. */
+export interface Close extends Closing {
+  readonly origin: Origin;
+  /** The oldest request without a whole response, else the last request. */
+  readonly request: SentRequest;
+  /** The number of requests on the connection. */
+  readonly requests: number;
+}
+
+/** How many topics a Metadata request for all topics returned. */
+export interface TopicListing {
+  readonly origin: Origin;
+  readonly topics: number;
+}
+
+/** The requests of each client, and what came just before each error and each close. */
+export class RequestLog extends Store {
+  readonly usages = this.map<string, ApiUsage>('counts of requests', MAX_API_USAGES, ({ origin }) => originText(origin));
+  readonly closes = this.list<Close>('closed connections', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
+  /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
+  readonly failed = new WeakMap<PacketPosition, SentRequest>();
+  /** For each client: its first listing, and the first one with the latest count. */
+  readonly listings = new WeakMap<Client, { readonly first: TopicListing; latest: TopicListing }>();
+
+  usageOf(origin: Origin): ApiUsage {
+    return this.usages.ensure(`${origin.client.serial} ${origin.apiKey} ${origin.server}`, () => new ApiUsage(origin));
+  }
+
+  listed(listing: TopicListing): void {
+    const known = this.listings.get(listing.origin.client);
+    if (known === undefined) this.listings.set(listing.origin.client, { first: listing, latest: listing });
+    else if (known.latest.topics !== listing.topics) known.latest = listing;
+  }
+}

@@ -1,0 +1,75 @@
+import type { DescribeRow, Description } from '../../../contract/description.ts';
+import type { TrafficRow } from '../../../contract/traffic-rows.ts';
+import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
+import { groupOfMember } from '../../entities/memberships.ts';
+import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { hostText } from '../host-text.ts';
+import { profileRow } from '../profiles/profiles.ts';
+import { historyRows } from '../timeline.ts';
+import { TrafficQuery } from '../traffic.ts';
+import { indexPage } from './index-page.ts';
+import { type Configured, configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
+import { type DescribeOptions, PageFacts, type PageStyle } from './page-facts.ts';
+import { pageOf } from './pages.ts';
+import { findingsAbout } from './problem-sections.ts';
+import { chosenSubjects, type Subjects, subjectsOfPages } from './subjects.ts';
+
+const NO_STYLE: PageStyle = { clock: () => '', explain: () => null, maxRows: 0 };
+
+function isChosenResource(choice: SubjectChoice, type: number, name: string): boolean {
+  return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));
+}
+
+function chosenResources({ cluster }: PageFacts, choice: SubjectChoice): Configured[] {
+  return configuredResources(cluster).filter(({ resource: { type, name } }) => isChosenResource(choice, type, name));
+}
+
+/** The pages for a choice: one for each cluster that has its subject, or an index. None if nothing matches. */
+export function describePages(options: DescribeOptions, choice: SubjectChoice, style: PageStyle): Description[] {
+  const facts = new PageFacts(options, style);
+  const subjects = chosenSubjects(facts, choice);
+  const pages = choice.filter && subjectsOfPages(subjects, choice);
+  if (pages) return pages.map((each) => pageOf(facts, each));
+  const resources = chosenResources(facts, choice);
+  const isEmpty = resources.length === 0 && Object.values(subjects).every(({ length }) => length === 0);
+  return isEmpty && choice.filter ? [] : [indexPage(facts, subjects, resources, choice.filter !== null)];
+}
+
+/** The rows that other commands have for the chosen subjects, and the last values of their configs. */
+export function* describeRows(options: DescribeOptions, choice: SubjectChoice): Generator<DescribeRow> {
+  const { scope, packets, hasKey } = options;
+  const { cluster } = scope;
+  const facts = new PageFacts(options, NO_STYLE);
+  const subjects = chosenSubjects(facts, choice);
+  const isAll = choice.filter === null;
+  const hasSubject = isAll || Object.values(subjects).some(({ length }) => length > 0);
+  if (hasSubject && !hasKey) for (const { row } of findingsAbout(options, isAll ? null : subjects)) yield row;
+  for (const configured of chosenResources(facts, choice))
+    for (const last of lastValuesOf(configured, options)) if (hasKey?.(last.key) !== false) yield lastValueRow(configured, last, options);
+  const ids = new Set(subjects.clients.map(({ id }) => id));
+  for (const row of historyRows(cluster, options)) {
+    const isOwn = isChosenResource(choice, Number(row.resourceType), row.resourceName) || row.by.some(({ clientId }) => ids.has(clientId));
+    if (isOwn && hasKey?.(row.key) !== false) yield row;
+  }
+  if (hasKey) return;
+  const members = [...cluster.groups.members()].filter((member) => subjects.groups.includes(groupOfMember(cluster, member)));
+  for (const client of new Set([...subjects.clients, ...members.map(({ latest }) => latest.client)])) {
+    const profile = cluster.profiles.of(client);
+    if (profile) yield profileRow(cluster, profile, packets);
+  }
+  const isOwnTraffic = trafficTest(facts, subjects);
+  for (const row of new TrafficQuery(scope).rows()) if (isAll || isOwnTraffic(row)) yield row;
+}
+
+/** The rows of `traffic` have names in place of entities. */
+function trafficTest({ flows }: PageFacts, { topics, groups, clients }: Subjects): (row: TrafficRow) => boolean {
+  const topicNames = new Set(topics.map(({ name }) => name));
+  const ownGroups = flows.flatMap(({ origin, group }) => (group && clients.includes(origin.client) ? group.id : []));
+  const [groupIds, lagIds] = [new Set(groups.map(({ id }) => id)), new Set(ownGroups)];
+  const senders = new Set(clients.map(({ id, host }) => `${hostText(host)} ${id}`));
+  return (row) => {
+    if (row.topic !== null && topicNames.has(row.topic)) return true;
+    if (row.type === 'flow') return (row.group !== null && groupIds.has(row.group)) || senders.has(`${row.client} ${row.clientId}`);
+    return (row.type === 'group' || row.type === 'lag') && (groupIds.has(row.group) || lagIds.has(row.group));
+  };
+}

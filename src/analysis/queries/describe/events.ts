@@ -1,0 +1,30 @@
+import type { Section, SectionRow } from '../../../contract/description.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { inOrder } from '../../instants.ts';
+import type { PageFacts } from './page-facts.ts';
+import { sentences, table } from './table.ts';
+
+/** Something that happened once or repeatedly. Its sentences are built only if it is shown. */
+export interface Event {
+  readonly first: PacketPosition;
+  readonly last: PacketPosition;
+  readonly weight: number;
+  readonly tone?: SectionRow['tone'];
+  text(): Sentences;
+}
+
+/** Events in order of time. */
+export function eventSection(facts: PageFacts, title: string, events: Event[], footnotes: Sentences = []): Section {
+  return table(
+    facts,
+    title,
+    inOrder(events),
+    [
+      { heading: '', of: ({ first, last }) => facts.when(first, last) },
+      { heading: '', of: (event) => say.joined(' ', ...sentences(event.text())) },
+    ],
+    { hasProse: true, facts: footnotes, weightOf: ({ weight }) => weight, toneOf: ({ tone }) => tone },
+  );
+}

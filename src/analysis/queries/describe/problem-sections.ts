@@ -1,0 +1,167 @@
+import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import type { Section } from '../../../contract/description.ts';
+import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { isRoutineError } from '../../../protocol/schema/error-table.ts';
+import { countResponses, type Failure } from '../../entities/failures.ts';
+import type { Linked } from '../../findings/link.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { aclMessage } from '../../findings/wording/acl-names.ts';
+import { hintOf } from '../../findings/wording/hints.ts';
+import { missingAcl } from '../../inference/requests/acl-decisions.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
+import { elapsed, spanOf } from '../../instants.ts';
+import { THROTTLED } from '../../model/errors.ts';
+import type { ConfigOptions } from '../config-members.ts';
+import { type Found, findingsIn } from '../findings.ts';
+import { closeEvents } from './close-events.ts';
+import { eventSection } from './events.ts';
+import type { PageFacts } from './page-facts.ts';
+import { contextOf } from './request-context.ts';
+import { concerning, type Subjects } from './subjects.ts';
+import { table } from './table.ts';
+
+/** A consumer recovers from these by itself, but at a price: it skips or rereads records, or sends all its partitions again. */
+const costlyFetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND');
+
+/** The findings about some subjects, and their causes; all findings if `subjects` is null. */
+export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subjects | null): Found[] {
+  const all = findingsIn(scope, packets);
+  if (subjects === null) return all;
+  const isConcerned = concerning(subjects);
+  const kept = new Set<Linked>();
+  for (const { linked } of all) {
+    const { about } = linked.finding;
+    const brokers = subjects.brokers.filter(({ servers }) => about.servers?.some((server) => servers.includes(server)));
+    const isAbout =
+      linked.rule.code === 'capture-incomplete' ||
+      // A host may run many clients, so it counts only where the finding can't name one.
+      isConcerned({ ...about, hosts: about.clients?.length ? [] : about.hosts, brokers: [...(about.brokers ?? []), ...brokers] }) ||
+      subjects.clients.some(({ id }) => id !== null && about.clientIds?.includes(id));
+    for (let each: Linked | null = isAbout ? linked : null; each !== null; each = each.cause) kept.add(each);
+  }
+  return all.filter(({ linked }) => kept.has(linked));
+}
+
+export function findingSection(facts: PageFacts, subjects: Subjects | null): Section {
+  const isProblem = ({ row }: Found) => row.severity === 'problem';
+  return table(
+    facts,
+    'Findings',
+    findingsAbout(facts.options, subjects),
+    [
+      { heading: '', of: (found) => plain(found.row.causedBy ? '└' : isProblem(found) ? '✖' : '•') },
+      { heading: '', of: ({ wording }) => wording.title },
+    ],
+    { hasProse: true, weightOf: (found) => Number(isProblem(found)), toneOf: (found) => (isProblem(found) ? 'bad' : undefined) },
+  );
+}
+
+export function errorSection(facts: PageFacts, subjects: Subjects): Section {
+  const isConcerned = concerning(subjects);
+  const reported = new Map(reportedErrors(facts.cluster).map(({ failure, isHarmful }) => [failure, isHarmful]));
+  const own = facts.failures.filter(({ topic, group, broker, origin }) =>
+    isConcerned({ topics: [topic], groups: [group], brokers: [broker], clients: [origin.client] }),
+  );
+  const isShown = (failure: Failure) => reported.has(failure) || (failure.origin.apiKey === FETCH && costlyFetchErrors.has(failure.code));
+  const kinds = grouped(own.filter(isShown), ({ code, origin, details: { login, message: text } }) => [
+    code,
+    origin.apiKey,
+    login?.user,
+    login?.mechanism,
+    own.length <= 6 && text,
+  ]);
+  const errors = kinds.map((alike) => ({
+    ...spanOf(alike),
+    weight: countResponses(alike) + (alike.some((failure) => reported.get(failure)) ? 1e6 : 0),
+    text: () => (alike[0].code === THROTTLED ? [throttleSentence(subjects, alike)] : errorSentences(facts, subjects, alike)),
+  }));
+  const routine = routineCounts(
+    facts,
+    subjects,
+    own.filter((failure) => !isShown(failure)),
+  );
+  const events = [...errors, ...closeEvents(facts, subjects)];
+  const footnote = routine.length > 0 && message`routine errors, left out: ${say.listed(routine)}`;
+  return eventSection(facts, 'Errors and closed connections', events, [footnote]);
+}
+
+/** The model keeps no failure for an error that is a normal step of the protocol, so those of clients are taken from their requests. */
+function routineCounts({ usages }: PageFacts, { clients }: Subjects, failures: readonly Failure[]): Message[] {
+  const counts = new Map(
+    Array.from(
+      indexed(failures, ({ code }) => code),
+      ([code, same]) => [code, countResponses(same)],
+    ),
+  );
+  for (const { origin, errors } of usages.filter((usage) => clients.includes(usage.origin.client)))
+    for (const [code, count] of errors ?? []) if (isRoutineError(origin.apiKey, code)) counts.set(code, (counts.get(code) ?? 0) + count);
+  return [...counts].sort(([, one], [, other]) => other - one).map(([code, count]) => message`${say.error(code)} (${say.number(count)})`);
+}
+
+/** ` to client "a" (User:ann)`; nothing on the page of that client. */
+function recipients(subjects: Subjects, failures: NonEmpty<Failure>): Message {
+  if (subjects.clients.length === 1 && subjects.groups.length === 0) return [];
+  const clients = unique(failures, ({ origin }) => origin.client);
+  return message` to ${clients.length === 1 ? say.actor(failures[0].origin) : say.clients(clients)}`;
+}
+
+function throttleSentence(subjects: Subjects, failures: NonEmpty<Failure>): Message {
+  const responses = message`${say.number(countResponses(failures))} ${say.api(failures[0].origin.apiKey)} ${say.plural(countResponses(failures), 'response')}`;
+  const longest = say.duration(maxOf(failures, ({ longestThrottleMillis }) => longestThrottleMillis));
+  return message`${responses}${recipients(subjects, failures)} had a throttle time, of up to ${longest}`;
+}
+
+function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
+  const [first] = failures;
+  const { code, origin, details } = first;
+  const resources = failures.flatMap(({ topic, resource }) =>
+    topic ? [say.topic(topic)] : resource ? [say.resource(resource.typeName, resource.name)] : [],
+  );
+  const version = details.apiVersion === null ? [] : message` v${details.apiVersion}`;
+  const what = message`${say.error(code)} for ${say.api(origin.apiKey)}${version}${resources.length > 0 ? message` of ${say.listed(resources)}` : ''}`;
+  const records = sumOf(failures, (failure) => failure.records);
+  const acl = missingAcl(cluster, first);
+  const [request, ...requests] = unique(failures, (failure) => log.requests.failed.get(failure.origin.first)).filter(
+    (each) => each !== undefined,
+  );
+  const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
+  const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text)]));
+  const { last } = spanOf(failures);
+  return [
+    message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${say.counted(records, 'record')}` : ''}`,
+    messages.length > 0 && message`the broker said ${say.listed(messages)}`,
+    ...loginSentences(cluster, first),
+    fields.length > 0 && message`the request had ${say.listed(fields)}`,
+    acl && message`the request needs ${aclMessage(acl)}`,
+    hintOf(cluster, first, last)?.sentence,
+    ...(request ? contextOf(cluster, [request, ...requests]) : []),
+    recoverySentence(failures),
+  ];
+}
+
+function loginSentences({ logins }: PageFacts['cluster'], { details: { login, hasOtherNonce } }: Failure): Sentences {
+  if (!login?.mechanism) return [];
+  const accepted = [...logins.all()].find(({ user }) => user !== null && user === login.user);
+  const software = accepted?.software ? message` (${say.quoted(`${accepted.software.name} ${accepted.software.version}`)})` : [];
+  return [
+    message`the login was by ${typed('text', login.mechanism, login.mechanism)}${login.user === null ? '' : message` as user ${typed('user', login.user)}`}`,
+    hasOtherNonce && plain('the client sent back another SCRAM nonce than the one it got'),
+    accepted &&
+      message`${say.client(accepted.origin.client)}${software} logged in as that user by ${typed('text', accepted.mechanism ?? '?', accepted.mechanism ?? '?')}`,
+  ];
+}
+
+function recoverySentence(failures: NonEmpty<Failure>): Message {
+  if (failures.every(({ isResent }) => isResent)) return plain('the producer sent the records again in smaller batches');
+  // An earlier episode of the same error has no recovery of its own.
+  const latest = grouped(failures, ({ origin, resource }) => [origin.client.serial, resource]).map((same) =>
+    same.reduce((one, other) => (elapsed(one.last, other.last) > 0 ? other : one)),
+  );
+  const recoveries = latest.flatMap(({ recovered }) => recovered ?? []);
+  if (recoveries.length === 0) return plain('no later success was seen');
+  if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
+  return message`it succeeded ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} after the last error`;
+}

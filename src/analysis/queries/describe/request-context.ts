@@ -1,0 +1,69 @@
+import { maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { bytesText } from '../../../base/text/quantities.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { SentRequest } from '../../model/details/request-log.ts';
+
+// Compares the requests that came just before an error or a close with the client's other requests, and with the limits that it declared.
+
+/** Sizes and silences are worth a sentence if they are this many times the usual ones. */
+const UNUSUAL_FACTOR = 2;
+const MIN_LARGE_BYTES = 1000;
+const MIN_SILENCE_MILLIS = 5000;
+
+/** `2 ms`, `2 ms to 17 ms` */
+export function range(values: readonly number[], text: (value: number) => Message): Message {
+  const [least, most] = [values.reduce((one, other) => Math.min(one, other)), values.reduce((one, other) => Math.max(one, other))].map(
+    text,
+  );
+  return least?.join('') === most?.join('') ? (most as Message) : say.joined(' to ', least, most);
+}
+
+export const amount = (bytes: number) => plain(bytesText(Math.round(bytes)));
+
+/** `Produce v9 with acks=0` */
+export function requestName({ call, declared }: SentRequest): Message {
+  return message`${say.api(call.apiKey)} v${call.apiVersion}${call.apiKey === PRODUCE && declared?.acks === 0 ? ' with acks=0' : ''}`;
+}
+
+/** `requests` are of one API. */
+export function contextOf(cluster: Cluster, requests: NonEmpty<SentRequest>): Sentences {
+  return [sizeSentence(requests), silenceSentence(requests), versionSentence(cluster, requests[0])];
+}
+
+function sizeSentence(requests: NonEmpty<SentRequest>): Message | false {
+  const usages = [...new Set(requests.map(({ usage }) => usage))];
+  const sizes = requests.map(({ bytes }) => bytes);
+  const others = sumOf(usages, (usage) => usage.requests) - requests.length;
+  const mean = (sumOf(usages, ({ requestBytes }) => requestBytes) - sumOf(sizes, (bytes) => bytes)) / others;
+  const largest = maxOf(sizes, (bytes) => bytes);
+  if (largest < MIN_LARGE_BYTES || largest < mean * UNUSUAL_FACTOR) return false;
+  const usual = others > 0 && message`the ${say.counted(others, 'other request')} of that API averaged ${amount(mean)}`;
+  return say.joined('; ', message`${requests.length > 1 ? 'these requests' : 'that request'} had ${range(sizes, amount)}`, usual);
+}
+
+function silenceSentence(requests: NonEmpty<SentRequest>): Message | false {
+  const silences = requests.map(({ silenceMillis }) => silenceMillis).filter((millis) => millis >= MIN_SILENCE_MILLIS);
+  if (silences.length < requests.length) return false;
+  const { usage } = requests[0];
+  const interval = usage.requests > requests.length + 1 ? usage.intervals.percentiles()?.p50 : undefined;
+  const usual = interval !== undefined && message`that request usually comes every ${say.duration(interval)}`;
+  return say.joined('; ', message`the connection had been silent for ${range(silences, say.duration)} before`, usual);
+}
+
+function versionSentence({ servers }: Cluster, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | false {
+  const { offer } = servers.of(usage.origin.server);
+  const offered = offer?.versions.get(apiKey);
+  if (offer === null || (offered && apiVersion >= offered.min && apiVersion <= offered.max)) return false;
+  return offered ? message`the server offers only v${offered.min} to v${offered.max}` : message`the server does not offer that API`;
+}
+
+/** What a Fetch asked for, beside what became of it. */
+export function fetchLimitSentence({ call: { apiKey, response }, declared }: SentRequest): Message | false {
+  if (apiKey !== FETCH || declared === null) return false;
+  if (response === null) return message`that Fetch allowed the broker to wait ${say.duration(declared.maxWaitMs)}`;
+  return declared.maxBytes !== null && message`that Fetch asked for at most ${amount(declared.maxBytes)}`;
+}

@@ -1,0 +1,110 @@
+import { indexed, unique } from '../../../base/collections.ts';
+import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
+import { isForKafka } from '../../entities/connections.ts';
+import { type Group, groupAt } from '../../entities/groups.ts';
+import { memberships } from '../../entities/memberships.ts';
+import { operationsOf } from '../../entities/operations.ts';
+import { type Topic, topicAt } from '../../entities/topics.ts';
+import type { Client } from '../../model/clients.ts';
+import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { PageFacts } from './page-facts.ts';
+
+/** Some topics, groups, clients and brokers. `hosts` are those of the clients, and those whose connections carried no request. */
+export interface Subjects {
+  readonly topics: readonly Topic[];
+  readonly groups: readonly Group[];
+  readonly clients: readonly Client[];
+  readonly hosts: readonly string[];
+  readonly brokers: readonly Broker[];
+}
+
+export const NO_SUBJECTS: Subjects = { topics: [], groups: [], clients: [], hosts: [], brokers: [] };
+
+/** What a fact is about. */
+export interface Mentioned {
+  readonly topics?: readonly (Topic | null)[] | undefined;
+  readonly groups?: readonly (Group | null)[] | undefined;
+  readonly clients?: readonly Pick<Client, 'id' | 'host'>[] | undefined;
+  readonly hosts?: readonly string[] | undefined;
+  readonly brokers?: readonly Broker[] | undefined;
+}
+
+/** Returns a test of whether a fact is about any of the subjects. */
+export function concerning(subjects: Subjects): (mentioned: Mentioned) => boolean {
+  const known = new Set<unknown>([...subjects.topics, ...subjects.groups, ...subjects.brokers, ...subjects.hosts]);
+  const byId = indexed(subjects.clients, ({ id }) => id);
+  return ({ topics = [], groups = [], brokers = [], hosts = [], clients = [] }) =>
+    [topics, groups, brokers, hosts].some((all) => all.some((each) => known.has(each))) ||
+    clients.some(({ id, host }) => byId.get(id)?.some((client) => client.host === host));
+}
+
+/** The subjects that the capture names and that match the choice; all of them if nothing was chosen. */
+export function chosenSubjects(facts: PageFacts, choice: SubjectChoice): Subjects {
+  const isAll = choice.filter === null;
+  const ifAsked = <Item>(type: number, all: (facts: PageFacts) => Item[], namesOf: (item: Item) => (string | null)[]) =>
+    isAll || choice.asksFor(type)
+      ? [...new Set(all(facts))].filter((each) => isAll || namesOf(each).some((name) => name !== null && choice.hasResource(type, name)))
+      : [];
+  const profiled = Array.from(facts.cluster.profiles.all(), ({ client }) => client);
+  const clients = [...new Set([...facts.usages.map(({ origin }) => origin.client), ...(facts.scope.filter ? [] : profiled)])].filter(
+    (client) => isAll || choice.hasClient(client),
+  );
+  const isByHost = choice.isClient && choice.filter?.options.clientId === undefined;
+  const silent = isByHost ? unique(facts.connections, ({ host }) => host).filter((host) => choice.hasHost(host)) : [];
+  return {
+    topics: ifAsked(TOPIC, allTopics, (topic) => [topic.name, topic.id]),
+    groups: ifAsked(GROUP, allGroups, ({ id }) => [id]),
+    clients,
+    hosts: [...new Set([...clients.map(({ host }) => host), ...silent])],
+    brokers: ifAsked(BROKER, allBrokers, ({ nodeId, servers }) => [nodeId?.toString() ?? null, ...servers.map(({ address }) => address)]),
+  };
+}
+
+function allTopics({ cluster, details, flows, offsets, failures }: PageFacts): Topic[] {
+  return [
+    ...[...flows, ...offsets, ...failures].flatMap(({ topic }) => topic ?? []),
+    ...Array.from(cluster.configs.inEachCluster(TOPIC), ({ resource, server }) => topicAt(cluster, resource.name, server)),
+    ...Array.from(details.topics.values(), ({ name, server }) => topicAt(cluster, name, server)),
+    ...operationsOf(cluster).flatMap((operation) => ('topic' in operation ? operation.topic : [])),
+  ];
+}
+
+function allGroups({ cluster, details, flows, offsets, shareOffsets, failures }: PageFacts): Group[] {
+  return [
+    ...memberships(cluster).keys(),
+    ...[...flows, ...offsets, ...shareOffsets, ...failures].flatMap(({ group }) => group ?? []),
+    ...Array.from(cluster.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
+    ...Array.from(details.partitions.uncommitted.values(), ({ group, origin }) => groupAt(cluster, group, origin.server)),
+    ...operationsOf(cluster).flatMap((operation) => ('group' in operation ? operation.group : [])),
+  ];
+}
+
+function allBrokers({ cluster, details, usages, connections }: PageFacts): Broker[] {
+  const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(cluster, server));
+  const described = [...cluster.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
+  const all = [
+    ...[...unique(usages, ({ origin }) => origin.server), ...tried].map((server) => brokerAt(cluster, server)),
+    ...Array.from(details.listeners.values(), ({ nodeId, server }) => brokerWithId(cluster, nodeId, server)),
+    ...described.map(({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
+  ];
+  return all.sort((one, other) => (one.nodeId ?? Number.MAX_SAFE_INTEGER) - (other.nodeId ?? Number.MAX_SAFE_INTEGER));
+}
+
+/**
+ * The subjects of the pages that a choice asks for; null if it matches several names, which get an index. A name has a page for each
+ * cluster. A client id has one page for all its hosts, and a host one for all its client ids.
+ */
+export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Subjects, choice: SubjectChoice): Subjects[] | null {
+  if (choice.isClient) {
+    const names = choice.filter?.options.clientId === undefined ? hosts : unique(clients, ({ id }) => id);
+    return names.length === 1 ? [{ ...NO_SUBJECTS, clients, hosts }] : null;
+  }
+  const names = [...topics.map(({ name }) => `topic ${name}`), ...groups.map(({ id }) => `group ${id}`)];
+  if (new Set([...names, ...brokers.map((broker) => broker.nodeId ?? broker)]).size !== 1) return null;
+  return [
+    ...topics.map((topic) => ({ ...NO_SUBJECTS, topics: [topic] })),
+    ...groups.map((group) => ({ ...NO_SUBJECTS, groups: [group] })),
+    ...brokers.map((broker) => ({ ...NO_SUBJECTS, brokers: [broker] })),
+  ];
+}

@@ -1,0 +1,77 @@
+import { GROUP } from '../../../protocol/schema/enums.ts';
+import type { Details } from '../../model/details/details.ts';
+import type { OffsetKind } from '../../model/details/partitions.ts';
+import type { Scope } from '../../scope/scope.ts';
+import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { topicOf } from '../commits.ts';
+import { ByPartition, batchesOf } from '../partitions.ts';
+import { resultsOf } from '../produce.ts';
+import type { Reader } from '../reader.ts';
+
+/** By `ListOffsetsRequest.LATEST_TIMESTAMP` and `EARLIEST_TIMESTAMP`. */
+const listedKinds = new Map<number, OffsetKind>([
+  [-1, 'log end'],
+  [-2, 'log start'],
+]);
+
+/** Reads what the subject's producers sent, which offsets its consumers were told, and the sizes of its partitions. */
+export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Reader {
+  const showsWrites = !choice.asksFor(GROUP) || choice.filter?.options.group === undefined;
+  return {
+    Produce({ origin, decoded, requestOutline: request, responseOutline: response }) {
+      if (!showsWrites || request === null || request.acks === null) return;
+      const { acks } = request;
+      let results: ReturnType<typeof resultsOf> | undefined;
+      for (const { topic, isId, partitions } of request.topics) {
+        if (!choice.mayNeed(origin.client, topic, isId) || !scope.overlaps(origin.first)) continue;
+        results ??= response === null ? undefined : resultsOf(response);
+        for (const data of partitions) {
+          const { partition } = data;
+          const { errorCode = null, offset: baseOffset = -1 } = results?.(topic, partition) ?? {};
+          const batches = batchesOf(decoded, 'request', data);
+          details.produced({ origin, topic, partition, acks, batches, errorCode, baseOffset, logStartOffset: -1 });
+        }
+      }
+    },
+
+    ListOffsets({ origin, request, response }) {
+      if (request === null || response === null || !scope.overlaps(origin.first, null)) return;
+      const asked = new ByPartition<number>();
+      for (const { name, partitions } of request.topics)
+        for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
+      for (const { name: topic, partitions } of response.topics.filter(({ name }) => choice.mayNeed(origin.client, name))) {
+        for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
+          const timestamp = asked.get(topic, partition) ?? Number.NaN;
+          const kind = timestamp >= 0 ? 'by time' : listedKinds.get(timestamp);
+          if (errorCode === 0 && offset >= 0 && kind !== undefined) details.toldOffset({ origin, topic, partition }, kind, offset);
+        }
+      }
+    },
+
+    OffsetFetch({ origin, request, response }) {
+      if (!scope.overlaps(origin.first, null)) return;
+      for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }]) {
+        if (group === undefined || (choice.filter?.options.group !== undefined && !choice.hasResource(GROUP, group))) continue;
+        for (const each of topics) {
+          const topic = topicOf(each);
+          if (!choice.mayNeed(origin.client, topic, each.name === undefined)) continue;
+          for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions) {
+            const event = { origin, topic, partition };
+            if (errorCode !== 0) continue;
+            if (offset >= 0) details.toldOffset(event, 'committed', offset);
+            else details.uncommitted.set(origin.server, `${partition} ${topic} ${group}`, { ...event, group, at: origin.first });
+          }
+        }
+      }
+    },
+
+    DescribeLogDirs({ origin, response }) {
+      if (!scope.overlaps(origin.first, null)) return;
+      for (const { name: topic, partitions } of response?.results.flatMap(({ topics }) => topics) ?? []) {
+        // A future replica is the copy that is being moved to another directory (KIP-113).
+        for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey } of choice.hasTopic(topic) ? partitions : [])
+          if (!isFutureKey) details.diskSizes.set(`${origin.server} ${partition} ${topic}`, { origin, topic, partition, bytes });
+      }
+    },
+  };
+}

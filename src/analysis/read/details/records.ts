@@ -1,0 +1,81 @@
+import { crc32 } from '../../../base/platform/zlib.ts';
+import { contentBuffer, contentBytes } from '../../../protocol/decode/content.ts';
+import type { Decoded } from '../../../protocol/decode/decoded.ts';
+import type { PartitionOutline } from '../../../protocol/decode/outline.ts';
+import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../../../protocol/decode/walk.ts';
+import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
+import type { Details } from '../../model/details/details.ts';
+import type { RecordTally } from '../../model/details/record-counts.ts';
+import type { Scope } from '../../scope/scope.ts';
+import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { batchesOf } from '../partitions.ts';
+import { resultsOf } from '../produce.ts';
+import type { ReadExchange, Reader } from '../reader.ts';
+
+/** A longer key is told apart from others by its length, its CRC and this many of its last bytes. */
+const WHOLE_KEY_BYTES = 40;
+
+/** Counts the keys and values in the records of the chosen topic. Fetched records are read only until a producer is seen. */
+export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Reader {
+  let hasWrites = false;
+
+  /** Counts the records of a partition from the offset `from` on. */
+  function inspect({ decoded }: ReadExchange, message: Decoded, data: PartitionOutline, tally: RecordTally, from: number): void {
+    for (const batch of decoded.context?.records(message, data.records)?.batches() ?? []) {
+      for (const { decoded: record, offset } of batch.isControl ? [] : batch.records()) {
+        if (counts.isFull) return;
+        const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
+        const valueBytes = value === NO_ENTRY ? null : contentBytes(record, value);
+        counts.inspected((key === NO_ENTRY ? 0 : contentBytes(record, key)) + (valueBytes ?? 0));
+        if (offset >= from) tally.add(data.partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes);
+      }
+    }
+  }
+
+  function readFetch(exchange: ReadExchange): void {
+    const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
+    if (hasWrites || counts.isFull || decoded.response === null || decoded.exchange.response?.omittedBytes) return;
+    if ((request?.replicaId ?? -1) >= 0 || !scope.overlaps(origin.first)) return;
+    for (const { topic, partitions } of response?.topics ?? []) {
+      for (const data of choice.hasTopic(topic) ? partitions : []) {
+        const { records, firstOffset, nextOffset } = batchesOf(decoded, 'response', data);
+        const tally = counts.of(scope.cluster.topics.name(topic), origin.server, 'read');
+        const from = records > 0 ? tally.claim(data.partition, firstOffset, nextOffset) : null;
+        if (from !== null) inspect(exchange, decoded.response, data, tally, from);
+      }
+    }
+  }
+
+  return {
+    readsRecords: (apiKey) => !counts.isFull && (apiKey === PRODUCE || (!hasWrites && (apiKey === FETCH || apiKey === SHARE_FETCH))),
+    Fetch: readFetch,
+    ShareFetch: readFetch,
+    Produce(exchange) {
+      const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
+      if (counts.isFull || decoded.request === null || decoded.exchange.request.omittedBytes || !scope.overlaps(origin.first)) return;
+      for (const { topic, partitions } of request?.topics ?? []) {
+        if (!choice.hasTopic(topic)) continue;
+        const results = response && resultsOf(response);
+        for (const data of partitions) {
+          const { errorCode, offset = -1 } = results?.(topic, data.partition) ?? {};
+          if (errorCode !== 0 && request?.acks !== 0) continue;
+          hasWrites = true;
+          // Acknowledgements on different connections come in any order, so only an exact repeat of the last offset is skipped.
+          const tally = counts.of(scope.cluster.topics.name(topic), origin.server, 'written');
+          if (!tally.isRepeat(data.partition, offset)) inspect(exchange, decoded.request, data, tally, Number.NEGATIVE_INFINITY);
+        }
+      }
+    },
+  };
+}
+
+/** The tape entry of a record's key or value; NO_ENTRY if it is null. */
+function fieldOf(record: Decoded, name: 'key' | 'value'): number {
+  const entry = memberEntry(record, bodyEntry(record), name);
+  return entry === NO_ENTRY || auxAt(record, entry) < 0 ? NO_ENTRY : entry;
+}
+
+function digestOf(key: Buffer): string {
+  if (key.length <= WHOLE_KEY_BYTES) return key.toString('latin1');
+  return `${key.length} ${crc32(key)} ${key.toString('latin1', key.length - WHOLE_KEY_BYTES)}`;
+}

@@ -1,0 +1,77 @@
+import { firstError } from '../../../protocol/decode/first-error.ts';
+import type { Details } from '../../model/details/details.ts';
+import { ConnectionLog } from '../../model/details/request-log.ts';
+import type { Scope } from '../../scope/scope.ts';
+import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { type Reader, SIZE_PREFIX_BYTES } from '../reader.ts';
+import type { Session } from '../session.ts';
+
+/** Counts the requests of each client, and notes what came before each error and each close. */
+export function requestDetails({ requests, topics, listeners }: Details, choice: SubjectChoice, scope: Scope): Reader {
+  const logs = new WeakMap<Session, ConnectionLog>();
+  /** The log of the latest call, which comes right before its exchange; null if that call isn't counted. */
+  let current: ConnectionLog | null = null;
+  return {
+    readsMalformed: true,
+
+    call(call, session, { clients }) {
+      const { apiKey, clientId, first, response } = call;
+      const origin = session.origin(clients, clientId, apiKey, first, first);
+      current = null;
+      if ((choice.isClient && !choice.hasClient(origin.client)) || !scope.overlaps(first)) return;
+      current = logs.get(session) ?? new ConnectionLog();
+      if (current.requests === 0) logs.set(session, current);
+      let usage = current.usages[apiKey];
+      if (usage?.origin.client !== origin.client) usage = current.usages[apiKey] = requests.usageOf(origin);
+      const bytes = call.requestBytes - SIZE_PREFIX_BYTES;
+      usage.add(call, bytes, response === null ? 0 : response.bytes - SIZE_PREFIX_BYTES);
+      current.sent(call, usage, bytes);
+    },
+
+    every({ origin, decoded: { response }, requestOutline, responseOutline }) {
+      const request = current?.latest;
+      if (request?.call.first.number !== origin.first.number) return;
+      if (requestOutline !== null) {
+        request.declared = requestOutline;
+        request.topics = responseOutline?.topics.length ? responseOutline.topics : requestOutline.topics;
+      }
+      if (!response?.hasErrorCode) return;
+      requests.failed.set(origin.first, request);
+      const codes = new Set<number>();
+      firstError(response, (code) => {
+        codes.add(code);
+        return false;
+      });
+      for (const code of codes) request.usage.failed(code);
+    },
+
+    closed(_connection, closing, session) {
+      const log = logs.get(session);
+      const request = log?.waiting ?? log?.latest;
+      if (log && request && scope.overlaps(closing.at))
+        requests.closes.push({ ...closing, origin: request.usage.origin, request, requests: log.requests });
+    },
+
+    Metadata({ origin, request, response, decoded }) {
+      if (response === null) return;
+      const { server } = origin;
+      for (const { nodeId, host, port } of response.brokers)
+        listeners.ensure(server, `${nodeId} ${host} ${port}`, () => ({ nodeId, host, port, server }));
+      for (const { name, errorCode } of response.topics)
+        if (name !== null && errorCode === 0) topics.ensure(server, name, () => ({ name, server }));
+      // In version 0, an empty list asks for all topics.
+      const asksForAll = request?.topics === null || (decoded.exchange.apiVersion === 0 && request?.topics?.length === 0);
+      if (asksForAll && current !== null) requests.listed({ origin, topics: response.topics.length });
+    },
+
+    DescribeCluster({ origin: { server }, response }) {
+      for (const { brokerId: nodeId, host, port } of response?.brokers ?? [])
+        listeners.ensure(server, `${nodeId} ${host} ${port}`, () => ({ nodeId, host, port, server }));
+    },
+
+    DescribeTopicPartitions({ origin: { server }, response }) {
+      for (const { name, errorCode } of response?.topics ?? [])
+        if (name !== null && errorCode === 0) topics.ensure(server, name, () => ({ name, server }));
+    },
+  };
+}

@@ -1,0 +1,73 @@
+import { FilterError } from '../../errors.ts';
+import { Filter } from '../../filters/filter.ts';
+import type { FilterOptions } from '../../filters/filter-options.ts';
+import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
+import type { Client, Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { resourceOf } from './names.ts';
+
+/**
+ * What `describe` was asked about. Unlike a filter, it leaves out no exchange: the page of a client also needs the other members of its
+ * group. It only decides whose details are collected.
+ */
+export class SubjectChoice {
+  /** The options that name the subject; null for the index. */
+  readonly filter: Filter | null;
+  readonly isClient: boolean;
+  readonly #cluster: Cluster;
+  readonly #verdicts = new WeakMap<Client, boolean>();
+
+  /** Throws a {@link FilterError} if an option is invalid, or if the options name both a client and a resource. */
+  constructor({ topic, group, resource, clientId, client }: FilterOptions, cluster: Cluster) {
+    this.filter = Filter.of({ topic, group, resource, clientId, client });
+    this.isClient = (clientId ?? client) !== undefined;
+    this.#cluster = cluster;
+    if (this.isClient && this.filter?.topics)
+      throw new FilterError('describe takes one subject: a client (--client-id, --client) or a resource (--topic, --group, --resource)');
+  }
+
+  asksFor(type: number): boolean {
+    return this.filter?.asksFor(type) ?? false;
+  }
+
+  hasResource(type: number, name: string): boolean {
+    return this.asksFor(type) && this.filter?.resource(type, name) === true;
+  }
+
+  hasHost(host: string): boolean {
+    return this.isClient && this.filter?.head.client?.(`${host.includes(':') ? `[${host}]` : host}:0`) !== false;
+  }
+
+  hasClient(client: Client): boolean {
+    let verdict = this.#verdicts.get(client);
+    if (verdict === undefined) {
+      verdict = this.hasHost(client.host) && this.filter?.head.clientId?.(client.id) !== false;
+      this.#verdicts.set(client, verdict);
+    }
+    return verdict;
+  }
+
+  /** Whether a topic, given by name or id, matches as far as its name is known. */
+  hasTopic(nameOrId: string): boolean {
+    return this.hasResource(TOPIC, this.#cluster.topics.name(nameOrId)) || this.hasResource(TOPIC, nameOrId);
+  }
+
+  /** Whether a page may need what a client did with a topic. The name of a topic id, and the topics of a group, may appear later. */
+  mayNeed(client: Client, nameOrId: string, isId = false): boolean {
+    if (this.isClient) return this.hasClient(client);
+    if (this.asksFor(GROUP) || this.hasTopic(nameOrId)) return true;
+    return this.asksFor(TOPIC) && isId && this.#cluster.topics.name(nameOrId) === nameOrId;
+  }
+
+  /** A full store of the model drops the entries of the subject last. */
+  priorityOf({ origin, topic, group, resource }: PrioritizedEntry): Priority {
+    const { type = BROKER, name = null } = resource ? resourceOf(resource) : {};
+    const isChosen =
+      (this.isClient && origin !== undefined && 'client' in origin && this.hasClient((origin as Origin).client)) ||
+      (typeof topic === 'string' && this.hasTopic(topic)) ||
+      (typeof group === 'string' && this.hasResource(GROUP, group)) ||
+      (name !== null && this.hasResource(type, name));
+    return isChosen ? 'chosen' : 'context';
+  }
+}

@@ -1,0 +1,58 @@
+import type { Message } from './message.ts';
+import type { ProfileRow } from './profile-row.ts';
+import type { FindingRow, HistoryRow, KnownValue, ResourceMembers } from './rows.ts';
+import type { Time } from './scalars.ts';
+import type { TrafficRow } from './traffic-rows.ts';
+
+/** The last known value of one config of one resource. */
+export interface LastValueRow extends ResourceMembers, KnownValue {
+  readonly type: 'lastValue';
+  readonly key: string;
+  /** Present if the capture has several clusters. */
+  readonly clusterId?: string;
+  readonly isSensitive: boolean;
+  /** The time of the last response that had the value, or of the accepted change that set it. */
+  readonly lastSeen: Time | null;
+}
+
+export type DescribeRow = FindingRow | LastValueRow | HistoryRow | ProfileRow | TrafficRow;
+
+/** A page of `describe`. It is for people, and not part of the output contract. */
+export interface Description {
+  readonly title: Message;
+  /** The lines below the title. */
+  readonly introduction: readonly Message[];
+  readonly sections: readonly Section[];
+  /** The options of `describe` that lead to related pages. */
+  readonly related: readonly (readonly string[])[];
+  /** An index is as long as its configs are. Any other page fits a screen. */
+  readonly isIndex: boolean;
+}
+
+/** A table, and the facts that don't fit its columns. */
+export interface Section {
+  readonly title: string;
+  /** Shown beside the title. A section with nothing else is just that line. */
+  readonly note?: Message | undefined;
+  readonly columns?: readonly SectionColumn[];
+  readonly rows?: readonly SectionRow[];
+  /** How many further rows there are. */
+  readonly omittedRows?: number;
+  readonly facts?: readonly Message[];
+  /** The last column holds sentences. */
+  readonly hasProse?: boolean;
+}
+
+export interface SectionColumn {
+  readonly heading: string;
+  readonly isNumber?: boolean;
+  /** It is left out if the terminal is too narrow. */
+  readonly isExtra?: boolean;
+}
+
+export interface SectionRow {
+  readonly cells: readonly Message[];
+  /** If a section must be shortened, its rows of the least weight go first. */
+  readonly weight?: number;
+  readonly tone?: 'bad' | 'notable' | 'muted' | undefined;
+}

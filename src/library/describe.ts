@@ -1,0 +1,60 @@
+import { PacketNames } from '../analysis/instants.ts';
+import { Details } from '../analysis/model/details/details.ts';
+import { describePages, describeRows } from '../analysis/queries/describe/describe.ts';
+import type { PageStyle } from '../analysis/queries/describe/page-facts.ts';
+import { partitionDetails } from '../analysis/read/details/partitions.ts';
+import { recordDetails } from '../analysis/read/details/records.ts';
+import { requestDetails } from '../analysis/read/details/requests.ts';
+import { allCountReaders } from '../analysis/read/filtered-counts.ts';
+import { allReaders } from '../analysis/read/index.ts';
+import { Scope } from '../analysis/scope/scope.ts';
+import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
+import type { DescribeRow, Description } from '../contract/description.ts';
+import type { SummaryRecord } from '../contract/records.ts';
+import { Filter } from '../filters/filter.ts';
+import { TOPIC } from '../protocol/schema/enums.ts';
+import { type Answer, analysisPass } from './answer.ts';
+import type { ReadSettings } from './settings.ts';
+
+export interface DescribeAnswer extends Answer<DescribeRow> {
+  /** The options that name the subject; null for the index. */
+  readonly subject: Filter | null;
+  /** Call either this or `rows`, once, after the captures have been read. */
+  pages(record: SummaryRecord, style: PageStyle): Description[];
+}
+
+/** Prepares one pass for `describe`. `captures` are the captures' names. Throws a `FilterError` for an invalid filter. */
+export function describeAnswer(
+  captures: readonly string[],
+  { filter: options = {}, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,
+  isForPages: boolean,
+): DescribeAnswer {
+  const { since, until, localTime, key } = options;
+  const scope = new Scope(Filter.of({ since, until, localTime }));
+  const { cluster } = scope;
+  const choice = new SubjectChoice(options, cluster);
+  if (choice.filter !== null) cluster.limits.priorityOf = (entry) => choice.priorityOf(entry);
+  const details = new Details(cluster);
+  const readers = [
+    requestDetails,
+    ...(choice.filter !== null ? [partitionDetails] : []),
+    ...(isForPages && choice.asksFor(TOPIC) ? [recordDetails] : []),
+  ].map((readerOf) => readerOf(details, choice, scope));
+  const pass = analysisPass(scope, [...allReaders, ...readers], allCountReaders);
+  const keys = Filter.of({ key });
+  const query = { scope, details, showSecrets, packets: new PacketNames(captures), hasKey: keys && ((each: string) => keys.key(each)) };
+  return {
+    ...pass,
+    // The rules' evidence and a topic's records are matched by name, so the names of topic ids are looked for ahead.
+    ...(choice.asksFor(TOPIC) && { namesTopics: true }),
+    subject: choice.filter,
+    rows(record) {
+      pass.observer.finish(record);
+      return describeRows(query, choice);
+    },
+    pages(record, style) {
+      pass.observer.finish(record);
+      return describePages(query, choice, style);
+    },
+  };
+}

@@ -1,0 +1,90 @@
+import { many } from '../../base/text/quantities.ts';
+import type { Description, Section } from '../../contract/description.ts';
+import type { Message } from '../../contract/message.ts';
+import type { Cells } from './cells.ts';
+import type { TablePrinter } from './table.ts';
+
+/** The height of a page. */
+export const PAGE_LINES = 50;
+/** The rows of each list in an index. */
+const INDEX_ROWS = 5;
+const RELATED_PAGES = 2;
+/** A section gives up rows until it has this many, and then its facts. */
+const FEW_ROWS = 2;
+
+export interface DescriptionView {
+  /** The lines that the page may take; infinite for `--full`. */
+  readonly lines: number;
+  /** The time that the page covers. */
+  readonly span: string;
+  /** Renders a message, with pseudonyms if the output is redacted. */
+  text(message: Message): string;
+}
+
+/** How much of a section is shown, and the text that this gives. */
+interface Shown {
+  readonly section: Section;
+  rows: number;
+  facts: number;
+  text: string;
+}
+
+/** A page of `describe`. If it is too long, the longest sections give up their least important rows, and say so. */
+export function showDescription(page: Description, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
+  const title = view.text(page.title);
+  const introduction = [...page.introduction.map(view.text), view.span].filter((text) => text !== '');
+  const head = [cells.heading(title.charAt(0).toUpperCase() + title.slice(1)), ...introduction.map((text) => cells.muted(text))];
+  const related = [...new Map(page.related.map((words) => [words[0], words] as const).reverse()).values()].reverse();
+  const commands = related.slice(0, RELATED_PAGES).flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
+  const [top, bottom] = [head, commands].map((all) => all.map((cell) => printer.text(cell)).join('')) as [string, string];
+  const render = (shown: Shown) => Object.assign(shown, { text: sectionText(shown, view, printer, cells) });
+  const isCut = (section: Section) => page.isIndex && Number.isFinite(view.lines) && section.rows?.[0]?.weight !== undefined;
+  const sections = page.sections
+    .map((section) => {
+      const { rows = [], facts = [] } = section;
+      return render({ section, rows: isCut(section) ? Math.min(rows.length, INDEX_ROWS) : rows.length, facts: facts.length, text: '' });
+    })
+    .filter(({ text }) => text !== '');
+  let separator = '\n';
+  const whole = () => [top, ...sections.map(({ text }) => text), bottom].filter((text) => text !== '').join(separator);
+  while (!page.isIndex && linesIn(whole()) > view.lines) {
+    const [longest] = sections.filter(({ rows, facts }) => rows + facts > 1).sort((one, other) => excessOf(other) - excessOf(one));
+    // Blank lines go before a section loses its last few rows.
+    if (separator !== '' && (longest === undefined || longest.rows + longest.facts <= FEW_ROWS + 2)) separator = '';
+    else if (longest === undefined) break;
+    else {
+      if (longest.rows > FEW_ROWS || longest.facts === 0) longest.rows--;
+      else longest.facts--;
+      render(longest);
+    }
+  }
+  return whole();
+}
+
+function linesIn(text: string): number {
+  return text.split('\n').length - 1;
+}
+
+/** Sentences wrap, and say more than a row of numbers, so they count for less than their lines. */
+function excessOf({ section, text }: Shown): number {
+  return linesIn(text) * (section.hasProse ? 0.6 : 1);
+}
+
+function sectionText(
+  { section, rows: rowCount, facts: factCount }: Shown,
+  view: DescriptionView,
+  printer: TablePrinter,
+  cells: Cells,
+): string {
+  const { title, note, columns = [], rows = [], facts = [], omittedRows = 0, hasProse = false } = section;
+  if (rows.length + facts.length === 0 && !note?.length) return '';
+  const kept = new Set(rows.toSorted((one, other) => (other.weight ?? 0) - (one.weight ?? 0)).slice(0, rowCount));
+  const omitted = omittedRows + rows.length - rowCount + facts.length - factCount;
+  const notes = [note && view.text(note), omitted > 0 && `${many(omitted, 'more line')} with --full`];
+  const lines = facts.slice(0, factCount).map((fact) => printer.indented(cells.plain(view.text(fact))));
+  const heading = { title, note: notes.filter(Boolean).join('; ') };
+  const shown = rows.filter((row) => kept.has(row)).map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));
+  return (
+    (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns, prose: hasProse, rows: shown })) + lines.join('')
+  );
+}
