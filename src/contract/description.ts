@@ -22,6 +22,8 @@ export interface Description {
   readonly title: Message;
   /** The lines below the title. */
   readonly introduction: readonly Message[];
+  /** What the capture lacks. */
+  readonly caveats?: readonly Message[];
   readonly sections: readonly Section[];
   /** The options of `describe` that lead to related pages. */
   readonly related: readonly (readonly string[])[];
@@ -39,8 +41,10 @@ export interface Section {
   /** How many further rows there are. */
   readonly omittedRows?: number;
   readonly facts?: readonly Message[];
-  /** The last column holds sentences. */
-  readonly hasProse?: boolean;
+  /** The last column holds sentences, which go beside the other cells or below them. */
+  readonly prose?: boolean | 'below';
+  /** An index shows all its rows. */
+  readonly isWhole?: true;
 }
 
 export interface SectionColumn {

@@ -33,12 +33,16 @@ interface Shown {
 export function showDescription(page: Description, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
   const title = view.text(page.title);
   const introduction = [...page.introduction.map(view.text), view.span].filter((text) => text !== '');
-  const head = [cells.heading(title.charAt(0).toUpperCase() + title.slice(1)), ...introduction.map((text) => cells.muted(text))];
+  const head = [
+    cells.heading(title.charAt(0).toUpperCase() + title.slice(1)),
+    ...introduction.map((text) => cells.muted(text)),
+    ...(page.caveats ?? []).map((caveat) => cells.notable(view.text(caveat))),
+  ];
   const related = [...new Map(page.related.map((words) => [words[0], words] as const).reverse()).values()].reverse();
   const commands = related.slice(0, RELATED_PAGES).flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
   const [top, bottom] = [head, commands].map((all) => all.map((cell) => printer.text(cell)).join('')) as [string, string];
   const render = (shown: Shown) => Object.assign(shown, { text: sectionText(shown, view, printer, cells) });
-  const isCut = (section: Section) => page.isIndex && Number.isFinite(view.lines) && section.rows?.[0]?.weight !== undefined;
+  const isCut = (section: Section) => page.isIndex && Number.isFinite(view.lines) && !section.isWhole;
   const sections = page.sections
     .map((section) => {
       const { rows = [], facts = [] } = section;
@@ -46,7 +50,7 @@ export function showDescription(page: Description, view: DescriptionView, printe
     })
     .filter(({ text }) => text !== '');
   let separator = '\n';
-  const whole = () => [top, ...sections.map(({ text }) => text), bottom].filter((text) => text !== '').join(separator);
+  const whole = () => joined([top, ...sections.map(({ text }) => text), bottom], separator);
   while (!page.isIndex && linesIn(whole()) > view.lines) {
     const [longest] = sections.filter(({ rows, facts }) => rows + facts > 1).sort((one, other) => excessOf(other) - excessOf(one));
     // Blank lines go before a section loses its last few rows.
@@ -61,13 +65,19 @@ export function showDescription(page: Description, view: DescriptionView, printe
   return whole();
 }
 
+/** Consecutive sections of one line each need no blank line between them. */
+function joined(texts: readonly string[], separator: string): string {
+  const parts = texts.filter((text) => text !== '');
+  return parts.map((text, at) => (at === 0 || linesIn(text + parts[at - 1]) === 2 ? text : separator + text)).join('');
+}
+
 function linesIn(text: string): number {
   return text.split('\n').length - 1;
 }
 
 /** Sentences wrap, and say more than a row of numbers, so they count for less than their lines. */
 function excessOf({ section, text }: Shown): number {
-  return linesIn(text) * (section.hasProse ? 0.6 : 1);
+  return linesIn(text) * (section.prose === true ? 0.6 : 1);
 }
 
 function sectionText(
@@ -76,7 +86,7 @@ function sectionText(
   printer: TablePrinter,
   cells: Cells,
 ): string {
-  const { title, note, columns = [], rows = [], facts = [], omittedRows = 0, hasProse = false } = section;
+  const { title, note, columns = [], rows = [], facts = [], omittedRows = 0, prose = false } = section;
   if (rows.length + facts.length === 0 && !note?.length) return '';
   const kept = new Set(rows.toSorted((one, other) => (other.weight ?? 0) - (one.weight ?? 0)).slice(0, rowCount));
   const omitted = omittedRows + rows.length - rowCount + facts.length - factCount;
@@ -84,7 +94,5 @@ function sectionText(
   const lines = facts.slice(0, factCount).map((fact) => printer.indented(cells.plain(view.text(fact))));
   const heading = { title, note: notes.filter(Boolean).join('; ') };
   const shown = rows.filter((row) => kept.has(row)).map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));
-  return (
-    (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns, prose: hasProse, rows: shown })) + lines.join('')
-  );
+  return (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns, prose, rows: shown })) + lines.join('');
 }

@@ -6,6 +6,7 @@ import type { PartitionEvent, Produced } from '../traffic-events.ts';
 /** What one client sent to one partition, retries included. */
 export interface Sent extends PartitionEvent {
   records: number;
+  bytes: number;
   acknowledged: number;
   /** Records that were acknowledged with the offset of the client's previous batch, so that the broker didn't append them. */
   acknowledgedAgain: number;
@@ -18,8 +19,8 @@ export interface Sent extends PartitionEvent {
   lastAcknowledged: Produced | null;
 }
 
-/** What a client can ask a broker for, to decide where it begins to read. */
-export type OffsetKind = 'committed' | 'log start' | 'log end' | 'by time';
+/** What a client can ask a broker for, to decide where it begins to read; or the offset of a Fetch that got no whole response. */
+export type OffsetKind = 'committed' | 'log start' | 'log end' | 'by time' | 'unanswered';
 
 /** The offsets that one client was told for one partition. */
 export interface Told extends PartitionEvent {
@@ -49,6 +50,7 @@ export class PartitionDetails extends PerClusterStore {
     const { origin, topic, partition, batches, errorCode, baseOffset } = event;
     const sent = this.sent.ensure(origin.server, keyOf(event), () => newSent({ origin, topic, partition }));
     sent.records += batches.records;
+    sent.bytes += batches.bytes;
     sent.largestBatchBytes = Math.max(sent.largestBatchBytes, batches.bytes);
     if (batches.maxTimestamp >= 0) {
       sent.oldestTimestamp = Math.min(sent.oldestTimestamp, batches.maxTimestamp);
@@ -84,6 +86,7 @@ function newSent(event: PartitionEvent): Sent {
   return {
     ...event,
     records: 0,
+    bytes: 0,
     acknowledged: 0,
     acknowledgedAgain: 0,
     withUsedSequence: 0,

@@ -5,6 +5,7 @@ import { elapsed, isAfter } from '../../instants.ts';
 import { Store } from '../bounded.ts';
 import { type Client, type Origin, originText } from '../clients.ts';
 import { CoarseLatency } from '../coarse-latency.ts';
+import { isClosed } from '../connections.ts';
 
 /** A client that has used more versions of one API is fuzzing. */
 const MAX_VERSIONS = 8;
@@ -15,7 +16,7 @@ export class ApiUsage {
   readonly origin: Origin;
   readonly versions: number[] = [];
   requests = 0;
-  /** Not counting the requests that needed no response, or that still waited for it when the capture ended. */
+  /** Those without a whole response, unless they needed none or still waited for it when the capture ended. */
   unanswered = 0;
   requestBytes = 0;
   responseBytes = 0;
@@ -38,7 +39,7 @@ export class ApiUsage {
     this.requestBytes += requestBytes;
     this.responseBytes += responseBytes;
     if (last !== null && response?.last) this.latency.add(nanosBetween(last, response.last));
-    else if (response === null && isMissingResponse(reason)) this.unanswered++;
+    else if (response === null ? isMissingResponse(reason) : isClosed(reason)) this.unanswered++;
   }
 
   failed(code: number): void {

@@ -103,7 +103,7 @@ function changeSentences(changes: NonEmpty<ConfigChange>): Sentences {
   const repeats = changes.length / unique(changes, ({ resource }) => resource.name).length;
   const times = repeats >= 2 ? message`, ${say.times(Math.floor(repeats))}` : [];
   if (by === null)
-    return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', following the brokers' : ''}${times}`];
+    return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it inherits its value' : ''}${times}`];
   const sent = !isSecret && edit?.value ? message` to ${quotedValue(edit.value)}` : [];
   const request = op === 'DELETE' ? message`deleted ${config}` : message`set ${config}${sent}`;
   if (effect === 'not-applied')

@@ -56,7 +56,7 @@ export function activitySection(facts: PageFacts, profiles: readonly (readonly [
     ],
     {
       note: facts.scope.filter && rows.length > 0 ? plain('over the whole capture') : undefined,
-      hasProse: profiles.length > 1,
+      prose: profiles.length > 1,
       weightOf: ({ line, isFirst }) => Number(line.isUnusual) + 2 * Number(isFirst),
       toneOf: ({ line }) => (line.isUnusual ? 'notable' : undefined),
     },

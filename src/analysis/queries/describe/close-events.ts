@@ -1,12 +1,13 @@
 import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
+import type { Call } from '../../../pipeline/kafka/exchange.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, isProxyHeader, isTls, resolved } from '../../entities/connections.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { elapsed, spanOf } from '../../instants.ts';
+import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Close } from '../../model/details/request-log.ts';
 import type { Event } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -31,13 +32,20 @@ export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
   ];
 }
 
-function sinceRequest({ request: { call }, at }: Close): number {
-  return Math.max(0, elapsed(call.response?.last ?? call.response?.first ?? call.last ?? call.first, at));
+/** The response, unless it began only after the close. */
+function responseBefore({ request: { call }, at }: Close): Call['response'] {
+  return call.response && !isAfter(call.response.first, at) ? call.response : null;
 }
 
-function stateOf({ request: { call } }: Close): 'answered' | 'cut' | 'waiting' | 'sent' {
-  if (call.response !== null) return call.response.last === null ? 'cut' : 'answered';
-  return call.reason === null || call.reason === 'no-answer-asked' ? 'sent' : 'waiting';
+function sinceRequest(close: Close): number {
+  const [{ call }, response] = [close.request, responseBefore(close)];
+  return Math.max(0, elapsed(response?.last ?? response?.first ?? call.last ?? call.first, close.at));
+}
+
+function stateOf(close: Close): 'answered' | 'cut' | 'waiting' | 'sent' {
+  const [{ call }, response] = [close.request, responseBefore(close)];
+  if (response !== null) return response.last === null ? 'cut' : 'answered';
+  return call.response === null && (call.reason === null || call.reason === 'no-answer-asked') ? 'sent' : 'waiting';
 }
 
 function isRoutine(close: Close): boolean {
@@ -111,7 +119,7 @@ function closeSentences({ cluster }: PageFacts, opening: Message, closes: NonEmp
     message`${opening} ${moment}`,
     isEarly && message`that was request ${range(counts, say.number)} on the connection`,
     ...contextOf(cluster, requests),
-    by === 'client' && fetchLimitSentence(request),
+    by === 'client' && fetchLimitSentence(request, stateOf(closes[0]) === 'waiting'),
   ];
 }
 

@@ -63,15 +63,16 @@ export function configSection(facts: PageFacts, configured: Configured | undefin
   const when = described.length > 0 && message`described at ${facts.when(spanOf(described.map(({ at }) => at)).last)}`;
   const meaning = ({ last, rank }: (typeof rows)[number]) =>
     plain((resource.type !== BROKER && rank > 1 && facts.style.explain(resource.type, last.key)) || '');
+  const isExplained = rows.some((row) => meaning(row)[0] !== '');
   const others = all.length - rows.length;
   return table(
     facts,
     title,
     rows.sort((one, other) => other.rank - one.rank),
-    [...valueColumns(facts), rows.some((row) => meaning(row)[0]) && { heading: '', of: meaning }],
+    [...valueColumns(facts), isExplained && { heading: '', of: meaning }],
     {
       note: say.joined('; ', when, others > 0 && !hasKey && message`${say.number(others)} more have their defaults`),
-      hasProse: rows.some((row) => meaning(row)[0]),
+      prose: isExplained && 'below',
       weightOf: ({ rank }) => rank,
       toneOf: ({ last }) => (isOverride(resource.type, last) ? undefined : 'muted'),
     },
@@ -163,8 +164,8 @@ export function overrideSections(facts: PageFacts, resources: readonly Configure
         ? message`${lack} for ${without} of ${say.counted(others.length, 'resource')}`
         : undefined;
   return [
-    section(hasKey ? 'Configs' : 'Overrides', false, note),
-    section('Inherited from the brokers', true),
+    { ...section(hasKey ? 'Configs' : 'Overrides', false, note), isWhole: true },
+    { ...section('Inherited from the brokers', true), isWhole: true },
     ...loggers.map((each) =>
       loggerSection(facts, each, `Loggers of broker ${/^\d+$/.test(each.resource.name) ? each.resource.name : '?'}`),
     ),

@@ -1,4 +1,5 @@
 import type { DescribeRow, Description } from '../../../contract/description.ts';
+import { plain } from '../../../contract/message.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
@@ -7,6 +8,7 @@ import { hostText } from '../host-text.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { historyRows } from '../timeline.ts';
 import { TrafficQuery } from '../traffic.ts';
+import { unseenRows } from '../unseen.ts';
 import { indexPage } from './index-page.ts';
 import { type Configured, configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
 import { type DescribeOptions, PageFacts, type PageStyle } from './page-facts.ts';
@@ -29,10 +31,12 @@ export function describePages(options: DescribeOptions, choice: SubjectChoice, s
   const facts = new PageFacts(options, style);
   const subjects = chosenSubjects(facts, choice);
   const pages = choice.filter && subjectsOfPages(subjects, choice);
-  if (pages) return pages.map((each) => pageOf(facts, each));
+  const caveats = unseenRows(options.scope).map(({ explanation }) => plain(`${explanation}.`));
+  const withCaveats = (page: Description) => ({ ...page, caveats });
+  if (pages) return pages.map((each) => withCaveats(pageOf(facts, each)));
   const resources = chosenResources(facts, choice);
   const isEmpty = resources.length === 0 && Object.values(subjects).every(({ length }) => length === 0);
-  return isEmpty && choice.filter ? [] : [indexPage(facts, subjects, resources, choice.filter !== null)];
+  return isEmpty && choice.filter ? [] : [withCaveats(indexPage(facts, subjects, resources, choice.filter !== null))];
 }
 
 /** The rows that other commands have for the chosen subjects, and the last values of their configs. */

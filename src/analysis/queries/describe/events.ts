@@ -1,4 +1,5 @@
 import type { Section, SectionRow } from '../../../contract/description.ts';
+import { type Message, plain } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -16,7 +17,7 @@ export interface Event {
 }
 
 /** Events in order of time. */
-export function eventSection(facts: PageFacts, title: string, events: Event[], footnotes: Sentences = []): Section {
+export function eventSection(facts: PageFacts, title: string, events: Event[], leftOut: Message | false = false): Section {
   return table(
     facts,
     title,
@@ -25,6 +26,11 @@ export function eventSection(facts: PageFacts, title: string, events: Event[], f
       { heading: '', of: ({ first, last }) => facts.when(first, last) },
       { heading: '', of: (event) => say.joined(' ', ...sentences(event.text())) },
     ],
-    { hasProse: true, facts: footnotes, weightOf: ({ weight }) => weight, toneOf: ({ tone }) => tone },
+    {
+      prose: true,
+      note: say.joined('; ', events.length === 0 && plain('none seen'), leftOut),
+      weightOf: ({ weight }) => weight,
+      toneOf: ({ tone }) => tone,
+    },
   );
 }

@@ -102,7 +102,7 @@ function groupSection(facts: PageFacts, groups: readonly Group[]): Section {
       { heading: 'group', of: ({ id }) => name('group', id) },
       clusterColumn(facts),
       {
-        heading: 'members',
+        heading: 'members at the end',
         of: (group) =>
           facts.membersOf(group).length === 0 ? null : facts.membersOf(group).filter((member) => !isGone(facts.cluster, member)).length,
       },

@@ -12,7 +12,7 @@ import { type Flow, inPartition, logsOf, type Partition, type Topic, topicAt } f
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { isAfter, spanOf } from '../../instants.ts';
+import { compareTimes, isAfter, spanOf } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
 import { derived } from '../../model/cluster.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
@@ -121,23 +121,30 @@ export function partitionSection(facts: PageFacts, topic: Topic): Section {
   );
 }
 
-/** The first fetch offset among some positions in one partition, and what explains it. */
-function beginningOf(
-  facts: PageFacts,
-  positions: readonly FetchPosition[],
-): { readonly offset: number; readonly reason: string | null } | null {
-  const known = positions.filter(({ firstOffset, origin }) => firstOffset >= 0 && facts.hasHappened(origin.first));
-  if (known.length === 0) return null;
-  const { firstOffset, partition, origin } = known.reduce((one, other) => (isAfter(one.origin.first, other.origin.first) ? other : one));
-  const told = (facts.told.get(partition.likely) ?? []).filter(
-    (each) => each.origin.client === origin.client && !isAfter(each.origin.first, origin.first),
-  );
-  const kind = OFFSET_KINDS.find((each) => told.some(({ first }) => first[each] === firstOffset));
-  const wasRunning = connectionOf(facts.cluster, origin)?.attempts === 0;
-  return { offset: firstOffset, reason: kind ?? (wasRunning ? 'already reading' : null) };
+interface Beginning {
+  readonly offset: number;
+  readonly reason: string | null;
 }
 
-function beginningText(all: readonly { readonly offset: number; readonly reason: string | null }[]): Message | null {
+/** The first fetch offset of some clients in a partition, and what explains it. */
+function beginningOf(
+  facts: PageFacts,
+  partition: Partition,
+  positions: readonly FetchPosition[],
+  clients: readonly Client[],
+): Beginning | null {
+  const told = (facts.told.get(partition.likely) ?? []).filter(({ origin }) => clients.includes(origin.client));
+  const answered = positions.filter(({ firstOffset, origin }) => firstOffset >= 0 && facts.hasHappened(origin.first));
+  const [earliest] = answered.sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+  const first = earliest?.firstOffset ?? told.find((each) => each.first.unanswered !== undefined)?.first.unanswered;
+  if (first === undefined) return null;
+  const before = told.filter(({ origin }) => earliest === undefined || !isAfter(origin.first, earliest.origin.first));
+  const kind = OFFSET_KINDS.find((each) => before.some((known) => known.first[each] === first));
+  const wasRunning = earliest !== undefined && connectionOf(facts.cluster, earliest.origin)?.attempts === 0;
+  return { offset: first, reason: kind ?? (wasRunning ? 'already reading' : null) };
+}
+
+function beginningText(all: readonly Beginning[]): Message | null {
   if (all.length === 0) return null;
   const reasons = unique(all, ({ reason }) => reason).filter((reason) => reason !== null);
   const offsets = range(
@@ -152,7 +159,9 @@ export function beginningOfFlow(facts: PageFacts, { origin, topic }: Flow): Mess
   const own = (positionsByClient(facts.cluster).get(origin.client) ?? []).filter((position) => position.topic === topic);
   const acquired = facts.shareDeliveries.filter((each) => each.client === origin.client && each.topic === topic);
   return beginningText([
-    ...[...indexed(own, ({ partition }) => partition).values()].flatMap((same) => beginningOf(facts, same) ?? []),
+    ...[...indexed(own, ({ partition }) => partition).values()].flatMap(
+      (same) => beginningOf(facts, same[0].partition, same, [origin.client]) ?? [],
+    ),
     ...acquired.flatMap(({ firstOffset }) => (firstOffset === null ? [] : { offset: firstOffset, reason: null })),
   ]);
 }
@@ -188,6 +197,12 @@ export function offsetSection(facts: PageFacts, groups: readonly Group[], client
   const owners = byPartition(
     latest.flatMap((each) => assignedPartitions(cluster, each).map((partition) => ({ partition, client: each.member?.latest.client }))),
   );
+  const readers =
+    clients ??
+    unique(
+      groups.flatMap((group) => facts.membersOf(group)),
+      (member) => member.latest.client,
+    );
   const subscribed = latest.flatMap((each) => subscribedTopics(cluster, each) ?? []);
   const assignedToOwn = [...owners].flatMap(([partition, all]) =>
     all.some(({ client }) => client && clients?.includes(client)) ? partition : [],
@@ -216,7 +231,8 @@ export function offsetSection(facts: PageFacts, groups: readonly Group[], client
       const values = {
         topic: partition.topic,
         start: logStartOf(facts, own[0]?.partition ?? partition),
-        began: beginningOf(facts, own) ?? (firstAcquired === undefined ? null : { offset: firstAcquired, reason: null }),
+        began:
+          beginningOf(facts, partition, own, readers) ?? (firstAcquired === undefined ? null : { offset: firstAcquired, reason: null }),
         lastRead: facts.scope.filter?.options.until === undefined ? lastRead : null,
         commits: [committed?.committed.first?.value, committed?.committed.value],
         shareStart: [report?.first.startOffset, report?.latest.startOffset],
@@ -241,7 +257,7 @@ export function offsetSection(facts: PageFacts, groups: readonly Group[], client
       { heading: 'partition', of: ({ indexes }) => numberRanges(indexes) },
       { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, isExtra: true },
       { heading: 'began at', of: ({ began }) => began && beginningText([began]) },
-      { heading: 'last read', of: ({ lastRead }) => offset(lastRead), isNumber: true },
+      { heading: 'read up to', of: ({ lastRead }) => offset(lastRead), isNumber: true },
       reports.size + deliveries.size === 0 && {
         heading: 'committed',
         of: ({ commits: [first, last] }) => offsetMove(first, last),

@@ -46,16 +46,22 @@ export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subje
 }
 
 export function findingSection(facts: PageFacts, subjects: Subjects | null): Section {
+  const found = findingsAbout(facts.options, subjects);
   const isProblem = ({ row }: Found) => row.severity === 'problem';
   return table(
     facts,
     'Findings',
-    findingsAbout(facts.options, subjects),
+    found,
     [
-      { heading: '', of: (found) => plain(found.row.causedBy ? '└' : isProblem(found) ? '✖' : '•') },
+      { heading: '', of: (each) => plain(each.row.causedBy ? '└' : isProblem(each) ? '✖' : '•') },
       { heading: '', of: ({ wording }) => wording.title },
     ],
-    { hasProse: true, weightOf: (found) => Number(isProblem(found)), toneOf: (found) => (isProblem(found) ? 'bad' : undefined) },
+    {
+      note: found.length === 0 ? plain('none') : undefined,
+      prose: true,
+      weightOf: (each) => Number(isProblem(each)),
+      toneOf: (each) => (isProblem(each) ? 'bad' : undefined),
+    },
   );
 }
 
@@ -84,8 +90,8 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
     own.filter((failure) => !isShown(failure)),
   );
   const events = [...errors, ...closeEvents(facts, subjects)];
-  const footnote = routine.length > 0 && message`routine errors, left out: ${say.listed(routine)}`;
-  return eventSection(facts, 'Errors and closed connections', events, [footnote]);
+  const footnote = routine.length > 0 && message`left out as routine: ${say.listed(routine)}`;
+  return eventSection(facts, 'Errors and closed connections', events, footnote);
 }
 
 /** The model keeps no failure for an error that is a normal step of the protocol, so those of clients are taken from their requests. */

@@ -56,7 +56,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       { heading: 'acknowledged', of: (flow) => (flow.acks === 0 ? null : sumOf(sentBy(flow), ({ acknowledged }) => acknowledged)) },
       { heading: 'refused', of: ({ recordsRefused }) => unlessZero(recordsRefused) },
       { heading: 'aborted', of: ({ recordsAborted }) => unlessZero(recordsAborted) },
-      { heading: 'bytes', of: ({ bytes }) => size(bytes), isNumber: true },
+      { heading: 'bytes sent', of: (flow) => size(sumOf(sentBy(flow), ({ bytes }) => bytes)), isNumber: true },
       {
         heading: 'largest batch',
         of: (flow) => size(maxOf(sentBy(flow), ({ largestBatchBytes }) => largestBatchBytes)),

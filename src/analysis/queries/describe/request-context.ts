@@ -62,8 +62,8 @@ function versionSentence({ servers }: Cluster, { call: { apiKey, apiVersion }, u
 }
 
 /** What a Fetch asked for, beside what became of it. */
-export function fetchLimitSentence({ call: { apiKey, response }, declared }: SentRequest): Message | false {
+export function fetchLimitSentence({ call: { apiKey }, declared }: SentRequest, isWaiting: boolean): Message | false {
   if (apiKey !== FETCH || declared === null) return false;
-  if (response === null) return message`that Fetch allowed the broker to wait ${say.duration(declared.maxWaitMs)}`;
+  if (isWaiting) return message`that Fetch allowed the broker to wait ${say.duration(declared.maxWaitMs)}`;
   return declared.maxBytes !== null && message`that Fetch asked for at most ${amount(declared.maxBytes)}`;
 }

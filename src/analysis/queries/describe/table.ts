@@ -20,7 +20,7 @@ export interface Column<Item> {
   readonly isExpected?: true;
 }
 
-interface TableOptions<Item> extends Pick<Section, 'note' | 'hasProse'> {
+interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
   readonly facts?: Sentences;
   weightOf?(item: Item): number;
   toneOf?(item: Item): SectionRow['tone'];
@@ -32,7 +32,7 @@ export function table<Item>(
   title: string,
   items: readonly Item[],
   given: readonly (Column<NoInfer<Item>> | false)[],
-  { weightOf = () => 0, toneOf, facts = [], note, hasProse = false }: TableOptions<NoInfer<Item>> = {},
+  { weightOf = () => 0, toneOf, facts = [], note, prose = false }: TableOptions<NoInfer<Item>> = {},
 ): Section {
   const heaviest = items.length > maxRows && new Set(items.toSorted((one, other) => weightOf(other) - weightOf(one)).slice(0, maxRows));
   const shown = heaviest ? items.filter((item) => heaviest.has(item)) : items;
@@ -55,7 +55,7 @@ export function table<Item>(
     })),
     omittedRows: items.length - shown.length,
     facts: sentences(facts),
-    hasProse,
+    prose,
   };
 }
 

@@ -34,6 +34,14 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
       }
     },
 
+    // The model has a consumer's position only from the Fetch requests that were answered.
+    Fetch({ origin, decoded, requestOutline: request }) {
+      if (decoded.exchange.reason === null || (request?.replicaId ?? -1) >= 0 || !scope.overlaps(origin.first, null)) return;
+      for (const { topic, isId, partitions } of request?.topics ?? [])
+        for (const { partition, offset } of choice.mayNeed(origin.client, topic, isId) ? partitions : [])
+          details.toldOffset({ origin, topic: scope.cluster.topics.name(topic), partition }, 'unanswered', offset);
+    },
+
     ListOffsets({ origin, request, response }) {
       if (request === null || response === null || !scope.overlaps(origin.first, null)) return;
       const asked = new ByPartition<number>();
