@@ -43,6 +43,8 @@ export interface Section {
   readonly facts?: readonly Message[];
   /** The last column holds sentences, which go beside the other cells or below them. */
   readonly prose?: boolean | 'below';
+  /** It is shortened before the other sections. */
+  readonly isBackground?: true;
   /** An index shows all its rows. */
   readonly isWhole?: true;
 }

@@ -77,7 +77,7 @@ function linesIn(text: string): number {
 
 /** Sentences wrap, and say more than a row of numbers, so they count for less than their lines. */
 function excessOf({ section, text }: Shown): number {
-  return linesIn(text) * (section.prose === true ? 0.6 : 1);
+  return linesIn(text) * (section.isBackground ? 1.6 : section.prose === true ? 0.6 : 1);
 }
 
 function sectionText(

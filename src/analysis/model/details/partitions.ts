@@ -25,7 +25,7 @@ export type OffsetKind = 'committed' | 'log start' | 'log end' | 'by time' | 'un
 /** The offsets that one client was told for one partition. */
 export interface Told extends PartitionEvent {
   /** The first offset of each kind. */
-  readonly first: { [Kind in OffsetKind]?: number };
+  readonly first: { [Kind in OffsetKind]?: { readonly offset: number; readonly at: PacketPosition } };
   latestLogStart: number | null;
 }
 
@@ -68,7 +68,7 @@ export class PartitionDetails extends PerClusterStore {
 
   toldOffset(event: PartitionEvent, kind: OffsetKind, offset: number): void {
     const told = this.told.ensure(event.origin.server, keyOf(event), () => ({ ...event, first: {}, latestLogStart: null }));
-    told.first[kind] ??= offset;
+    told.first[kind] ??= { offset, at: event.origin.last };
     if (kind === 'log start') told.latestLogStart = offset;
   }
 }

@@ -24,8 +24,9 @@ export class ApiUsage {
   /** The times between the starts of consecutive requests. */
   readonly intervals = new CoarseLatency();
   latest: PacketPosition;
-  /** The number of responses with each error code, routine ones included. */
-  errors: Map<number, number> | null = null;
+  /** The requests whose response had an error, and their bytes. */
+  failed = 0;
+  failedBytes = 0;
 
   constructor(origin: Origin) {
     this.origin = origin;
@@ -40,11 +41,6 @@ export class ApiUsage {
     this.responseBytes += responseBytes;
     if (last !== null && response?.last) this.latency.add(nanosBetween(last, response.last));
     else if (response === null ? isMissingResponse(reason) : isClosed(reason)) this.unanswered++;
-  }
-
-  failed(code: number): void {
-    this.errors ??= new Map();
-    this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
   }
 }
 
@@ -91,6 +87,8 @@ export interface Close extends Closing {
   readonly request: SentRequest;
   /** The number of requests on the connection. */
   readonly requests: number;
+  /** Its ApiVersions was refused, and not sent again. */
+  readonly isUnnegotiated: boolean;
 }
 
 /** How many topics a Metadata request for all topics returned. */

@@ -1,10 +1,10 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message, plain, typed } from '../../../contract/message.ts';
+import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
-import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { configKey, misplacedText, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/quotas.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
@@ -13,10 +13,11 @@ import { groupAt } from '../../entities/groups.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { namedResource } from '../../entities/resources.ts';
 import { topicAt } from '../../entities/topics.ts';
+import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { grantMessage } from '../../findings/wording/acl-sentences.ts';
-import { authorMessage, quotedValue, resourcesMessage, valuesMessage } from '../../findings/wording/config-changes.ts';
+import { quotedValue, resourcesMessage, valuesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
 import { quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
 import { quotaClientOf, quotasFor } from '../../inference/requests/quota-decisions.ts';
@@ -27,7 +28,7 @@ import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
 import type { Server } from '../../model/server.ts';
 import { type Event, eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
-import { concerning, type Mentioned, type Subjects } from './subjects.ts';
+import { concerning, type Mentioned, type Subjects, soleClient } from './subjects.ts';
 import { table } from './table.ts';
 
 /** The changes of configs, refused ones too, and the admin operations that the subjects made or that were made to them. */
@@ -41,7 +42,7 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
     .filter(({ resource, key, server, by, at, op }) => op !== 'CREATE' && scope.overlaps(at) && isAbout(resource, [key], server, by));
   const writes = cluster.configs
     .writes()
-    .filter((write) => isCreation(write) || !isAccepted(write))
+    .filter((write) => isCreation(write) || (!isAccepted(write) && write.errorCode !== null))
     .filter(
       (write) =>
         scope.overlaps(write.first) &&
@@ -55,7 +56,12 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
   const operations = operationsOf(cluster).filter(
     (each) => each.kind !== 'topic-created' && scope.overlaps(each.origin.first) && isOperationAbout(facts, subjects, isConcerned, each),
   );
-  return eventSection(facts, 'Changes', [...changeEvents(changes), ...writeEvents(facts, writes), ...operationEvents(operations)]);
+  const actor: Actor = (origin) => (origin.client === soleClient(subjects) ? plain('the client') : say.actor(origin));
+  return eventSection(facts, 'Changes', [
+    ...changeEvents(changes, actor),
+    ...writeEvents(facts, writes, actor),
+    ...operationEvents(operations, actor),
+  ]);
 }
 
 /** A broker's config concerns a topic if the topic inherits it, or if it is a topic's key that was set on brokers by mistake. */
@@ -78,49 +84,54 @@ function mentionedIn(
   };
 }
 
-function changeEvents(changes: readonly ConfigChange[]): Event[] {
-  const kinds = grouped(changes, ({ by, resource, key, from, to, effect, op, edit }) => [
-    by?.client.serial,
-    resource.type,
-    key,
-    from.value,
-    to,
-    effect,
-    op,
-    edit?.value,
-  ]);
+/** The sender of a request; on a client's own page, `the client`. */
+type Actor = (origin: Origin) => Message;
+
+/** Requests that changed nothing, or of which that isn't known, often name dozens of keys. */
+function changeEvents(changes: readonly ConfigChange[], actor: Actor): Event[] {
+  const isBulk = ({ op, effect }: ConfigChange) => op === 'DELETE' && (effect === 'none' || effect === 'unknown');
+  const kinds = grouped(changes, (change) => {
+    const { by, resource, key, from, to, effect, op, edit } = change;
+    return [by?.client.serial, resource.type, effect, op, isBulk(change) || [key, from.value, to, edit?.value]];
+  });
   return kinds.map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
     weight: alike[0].effect === 'none' ? 1 : alike[0].by === null ? 2 : 3,
-    text: () => changeSentences(alike),
+    text: () => changeSentences(alike, actor),
   }));
 }
 
-function changeSentences(changes: NonEmpty<ConfigChange>): Sentences {
+function changeSentences(changes: NonEmpty<ConfigChange>, actor: Actor): Sentences {
   const [change] = changes;
-  const { by, key, effect, op, edit, to, isSecret, inherited } = change;
-  const config = message`${plain(visibleText(key))} of ${resourcesMessage(changes)}`;
-  const repeats = changes.length / unique(changes, ({ resource }) => resource.name).length;
-  const times = repeats >= 2 ? message`, ${say.times(Math.floor(repeats))}` : [];
+  const { by, resource, key, effect, op, edit, from, isSecret, inherited } = change;
+  const keys = unique(changes, (each) => each.key).map((each) => plain(visibleText(each)));
+  const config = message`${say.listed(keys)} of ${resourcesMessage(changes)}`;
+  const repeats = Math.floor(changes.length / keys.length / unique(changes, (each) => each.resource.name).length);
+  const times = repeats > 1 ? message`, ${say.times(repeats)}` : [];
   if (by === null)
-    return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it inherits its value' : ''}${times}`];
+    return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it is inherited' : ''}${times}`];
+  const unconfirmed = by.errorCode === null && plain('no response was seen');
   const sent = !isSecret && edit?.value ? message` to ${quotedValue(edit.value)}` : [];
-  const request = op === 'DELETE' ? message`deleted ${config}` : message`set ${config}${sent}`;
-  if (effect === 'not-applied')
-    return [message`${authorMessage(change)} ${request}${times}`, plain('the broker accepted that, but it had no effect')];
-  const kept = !isSecret && to.value !== null && message`it stayed ${quotedValue(to.value)}`;
-  if (effect === 'none')
-    return [message`${authorMessage(change)} ${request}${times}`, say.joined(': ', plain('that changed nothing'), kept)];
-  const verb = op === 'DELETE' ? 'deleted the override of' : effect === 'changed' ? 'changed' : 'set';
+  const request = message`${actor(by)} ${op === 'DELETE' ? message`deleted ${config}` : message`set ${config}${sent}`}${times}`;
+  if (effect === 'not-applied') {
+    const misplaced = misplacedText(resource.type, key);
+    return [request, plain('the broker accepted that, but it had no effect'), misplaced !== null && plain(`that key is ${misplaced}`)];
+  }
+  if (effect === 'none') {
+    const kept = keys.length === 1 && !isSecret && from.value !== null && message`it stayed ${quotedValue(from.value)}`;
+    return [request, say.joined(': ', plain('that changed nothing'), kept)];
+  }
+  if (effect === 'unknown') return [request, plain('what was set before was not seen'), unconfirmed];
+  const action = op === 'DELETE' ? message`deleted ${config}, which took it` : message`changed ${config}`;
   return [
-    message`${authorMessage(change)} ${verb} ${config}${op === 'DELETE' ? ', which took it' : ''}${valuesMessage(change)}${times}`,
+    message`${actor(by)} ${action}${valuesMessage(change)}${times}`,
     op === 'RESET' && plain('its AlterConfigs request left that key out, and such a request replaces all overrides'),
-    effect === 'unknown' && plain('the value before was not seen'),
+    unconfirmed,
   ];
 }
 
 /** Creations of topics, and the writes that changed nothing because they were refused, unanswered or only validated. */
-function writeEvents({ cluster, options }: PageFacts, writes: readonly ConfigWrite[]): Event[] {
+function writeEvents({ cluster, options }: PageFacts, writes: readonly ConfigWrite[], actor: Actor): Event[] {
   const kinds = grouped(writes, ({ client, apiKey, resource, edits, errorCode, validateOnly, layout }) => [
     client.serial,
     apiKey,
@@ -142,7 +153,7 @@ function writeEvents({ cluster, options }: PageFacts, writes: readonly ConfigWri
     const verb = isAccepted(write) ? 'created' : isCreation(write) ? 'asked to create' : 'asked to alter';
     const repeats = Math.floor(alike.length / unique(alike, (each) => each.resource.name).length);
     return [
-      message`${say.actor(write)} ${verb} ${resourcesMessage(alike)}${asked.length > 0 ? message` (${say.joined(', ', ...asked)})` : ''}${repeats > 1 ? message`, ${say.times(repeats)}` : ''}`,
+      message`${actor(write)} ${verb} ${resourcesMessage(alike)}${asked.length > 0 ? message` (${say.joined(', ', ...asked)})` : ''}${repeats > 1 ? message`, ${say.times(repeats)}` : ''}`,
       errorCode === null ? plain('no response was seen') : errorCode !== 0 && message`the broker answered ${say.error(errorCode)}`,
       validateOnly && plain('the request was only a validation'),
     ];
@@ -166,12 +177,12 @@ function isOperationAbout(
   return origins.some((origin) => mayApplyTo(facts, origin, operation));
 }
 
-function operationEvents(operations: readonly Operation[]): Event[] {
+function operationEvents(operations: readonly Operation[], actor: Actor): Event[] {
   return grouped(operations, (each) => [each.origin.client.serial, { ...each, origin: null, target: null }]).map((alike) => ({
     ...spanOf(alike.map(({ origin }) => origin.first)),
     weight: 3,
     text: () => [
-      message`${say.actor(alike[0].origin)} ${operationMessage(alike[0])}${alike.length > 1 ? message`, ${say.times(alike.length)}` : ''}`,
+      message`${actor(alike[0].origin)} ${operationMessage(alike[0])}${alike.length > 1 ? message`, ${say.times(alike.length)}` : ''}`,
     ],
   }));
 }
@@ -213,18 +224,18 @@ export function accessSection(facts: PageFacts, subjects: Subjects, server: Serv
   const aclRows = acls
     .entriesAt(moment)
     .filter((acl) => isAclAbout(facts, subjects, origins, acl))
-    .map((acl) => ({ weight: Number(acl.permission === 'DENY'), text: message`An ACL ${grantMessage(acl)}` }));
+    .map((acl) => ({ weight: Number(acl.permission === 'DENY'), text: message`An ACL ${grantMessage(acl)}.` }));
   const quotaRows = quotas.entriesAt(moment).flatMap((quota) => {
     const origin = origins.find((each) => mayApplyTo(facts, each, quota));
     if (origin === undefined) return [];
     const isUserKnown = quotaClientOf(cluster, origin).user !== null;
     const isFirst = quotasFor(cluster, origin, quota.key)[0] === quota;
-    const verdict = !isUserKnown
-      ? 'may apply; the login was not seen'
-      : isFirst
-        ? 'takes precedence among those seen'
-        : 'does not apply, since another takes precedence';
-    return { weight: 2 + Number(isFirst), text: message`${quotaValueMessage(quota)} by ${quotaMessage(quota)}, which ${verdict}` };
+    const verdict = isFirst ? 'Of those seen, this one applies' : 'Another one takes precedence';
+    const doubt = 'The login was not seen, so it is unknown which quota applies';
+    return {
+      weight: 2 + Number(isFirst),
+      text: message`${sentence(message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`)} ${isUserKnown ? verdict : doubt}.`,
+    };
   });
   const rows = [...quotaRows, ...aclRows].sort((one, other) => other.weight - one.weight);
   return table(facts, 'ACLs and quotas', rows, [{ heading: '', of: ({ text }) => text }], { weightOf: ({ weight }) => weight });

@@ -42,6 +42,9 @@ const setupApis = apiKeysOf(
 /** The median of fewer intervals is no rhythm. */
 const MIN_REQUESTS_FOR_INTERVAL = 3;
 
+/** The heading of the page has the mechanism, and its tables have the group. */
+const isShownElsewhere = (key: string) => key === 'group.id' || key === 'sasl.mechanism';
+
 /** The sentences of the clients' profiles, of which `summary` shows those of the unusual clients. */
 export function activitySection(facts: PageFacts, profiles: readonly (readonly [Client, ProfileRow])[]): Section {
   const clients = profiles.map(([client]) => client);
@@ -74,13 +77,13 @@ export function settingSection(facts: PageFacts, profiles: readonly ProfileRow[]
     });
   });
   const distinct = [...new Map(all.map((row) => [`${row.key} ${row.value}`, row])).values()];
-  const shown = distinct.filter(({ rank }) => rank > 0 || !Number.isFinite(facts.style.maxRows));
+  const shown = distinct.filter(({ rank, key }) => (rank > 0 && !isShownElsewhere(key)) || !Number.isFinite(facts.style.maxRows));
   const withMeaning = (key: string, value: string, text: Message) =>
     meaningOf(key, value) === '' ? text : message`${text} (${plain(meaningOf(key, value))})`;
   const [library = null, ...others] = unique(all, (row) => row.library);
   const whose = library === null || others.length > 0 ? "the Java client's" : `${library.name}'s`;
-  const hidden = distinct.length - shown.length;
-  const defaultsNote = hidden > 0 && plain(`${hidden} ${shown.length > 0 ? 'more ' : ''}at ${whose} defaults, which --full lists`);
+  const hidden = distinct.filter((row) => row.rank === 0 && !shown.includes(row)).length;
+  const defaultsNote = hidden > 0 && plain(`${hidden} ${shown.length > 0 ? 'more ' : ''}at ${whose} defaults`);
   return table(
     facts,
     'Settings',
@@ -94,7 +97,8 @@ export function settingSection(facts: PageFacts, profiles: readonly ProfileRow[]
       },
     ],
     {
-      note: all.length === 0 ? plain('not seen') : say.joined('; ', library === null && plain('its library is not known'), defaultsNote),
+      note:
+        shown.length + hidden === 0 ? plain('not seen') : say.joined('; ', library === null && plain('library not known'), defaultsNote),
       weightOf: ({ rank }) => rank,
       toneOf: ({ rank }) => (rank === 2 ? 'notable' : rank === 0 ? 'muted' : undefined),
     },
@@ -130,7 +134,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], cl
   const listings = clients
     .flatMap((client) => facts.details.requests.listings.get(client) ?? [])
     .filter(({ first, latest }) => first.topics !== latest.topics);
-  return table(
+  const section = table(
     facts,
     'Requests',
     byApi,
@@ -154,6 +158,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], cl
       ),
     },
   );
+  return { ...section, isBackground: true };
 }
 
 /** The columns that count connections by what became of them by the end of the time window. */

@@ -118,7 +118,8 @@ function closeSentences({ cluster }: PageFacts, opening: Message, closes: NonEmp
   return [
     message`${opening} ${moment}`,
     isEarly && message`that was request ${range(counts, say.number)} on the connection`,
-    ...contextOf(cluster, requests),
+    closes.every(({ isUnnegotiated }) => isUnnegotiated) && plain('the server had refused ApiVersions, and the client had not asked again'),
+    ...contextOf(cluster, requests, 'closes'),
     by === 'client' && fetchLimitSentence(request, stateOf(closes[0]) === 'waiting'),
   ];
 }

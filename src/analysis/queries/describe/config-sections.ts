@@ -1,4 +1,4 @@
-import { grouped, indexed } from '../../../base/collections.ts';
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { describedValueText, meaningOf, SENSITIVE, sourceText, visibleText } from '../../../base/text/config-values.ts';
 import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Section } from '../../../contract/description.ts';
@@ -20,7 +20,7 @@ const GOVERNING_KEYS: ReadonlyMap<number, readonly string[]> = new Map([
   [GROUP, ['consumer.session.timeout.ms', 'share.auto.offset.reset', 'share.record.lock.duration.ms', 'share.delivery.count.limit']],
 ]);
 /** Without `--full`, a longer value is cut. */
-const MAX_VALUE_LENGTH = 60;
+const MAX_VALUE_LENGTH = 36;
 
 /** A value without a source counts as an override only if Kafka has another default. */
 function isOverride(type: number, { origin, key, value }: LastValue): boolean {
@@ -44,7 +44,7 @@ function valueColumns<Item extends { readonly last: LastValue }>(facts: PageFact
   return [
     { heading: 'key', of: ({ last }) => plain(visibleText(last.key)) },
     { heading: 'value', of: ({ last }) => valueText(facts, last) },
-    { heading: 'source', of: ({ last }) => plain(sourceOf(last)) },
+    { heading: 'source', of: ({ last }) => plain(nonBreaking(sourceOf(last))) },
   ];
 }
 
@@ -111,70 +111,82 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
   );
 }
 
+/** Some values of one resource. */
+interface Part {
+  readonly configured: Configured;
+  readonly values: readonly LastValue[];
+}
+
 /**
- * The overrides of many resources, or with `--key` those keys. Resources with the same values share their rows. What topics inherit from
- * the brokers is folded separately, since most topics have it in common.
+ * The overrides of many resources, or with `--key` those keys. Resources with the same values share their rows. What topics and groups
+ * inherit from the brokers is listed apart, since most of them have it in common.
  */
 export function overrideSections(facts: PageFacts, resources: readonly Configured[]): Section[] {
   const { hasKey } = facts.options;
-  const loggers = resources.filter(({ resource }) => resource.type === BROKER_LOGGER);
-  const others = resources.filter((each) => !loggers.includes(each));
-  const parts = others.flatMap((configured) => {
+  const [own, ofBrokers, inherited, loggers]: [Part[], Part[], Part[], Section[]] = [[], [], [], []];
+  for (const configured of resources) {
     const { resource } = configured;
+    if (resource.type === BROKER_LOGGER) {
+      loggers.push(loggerSection(facts, configured, `Loggers of broker ${/^\d+$/.test(resource.name) ? resource.name : '?'}`));
+      continue;
+    }
     const shown = lastValuesOf(configured, facts.options).filter((last) => (hasKey ? hasKey(last.key) : isOverride(resource.type, last)));
     const isInherited = ({ source }: LastValue) => !hasKey && resource.type !== BROKER && Boolean(source) && source !== ownSource(resource);
-    const [own, inherited] = [shown.filter((last) => !isInherited(last)), shown.filter(isInherited)];
-    return [
-      { configured, values: own, isInherited: false },
-      ...inherited.map((last) => ({ configured, values: [last], isInherited: true })),
-    ];
-  });
-  const rowsOf = (chosen: typeof parts, isBrief: boolean) =>
-    grouped(chosen, ({ configured: { resource, server }, values }) => [
-      resource.type,
-      clusterIdOf(facts.cluster, server),
-      values.map(({ key, value, source, isDescribed }) => [key, value, source, isDescribed]),
-    ]).flatMap((same) => {
-      const names = resourceNames(
-        facts,
-        same.map(({ configured }) => configured),
-        isBrief,
-      );
-      return same[0].values.map((last, at) => ({ last, names: at === 0 ? names : [] }));
-    });
-  const section = (title: string, isInherited: boolean, note?: Message) => {
-    const rows = rowsOf(
-      parts.filter((part) => part.isInherited === isInherited),
-      isInherited,
-    );
-    return table(
-      { style: { maxRows: Number.POSITIVE_INFINITY } },
-      title,
-      rows,
-      [{ heading: 'resource', of: ({ names }) => names }, ...valueColumns(facts)],
-      { note },
-    );
-  };
-  const without = parts.filter(({ values }) => values.length === 0).length;
-  const lack = hasKey ? message`no matching key was seen` : message`no override was seen`;
+    (resource.type === BROKER && !hasKey ? ofBrokers : own).push({ configured, values: shown.filter((last) => !isInherited(last)) });
+    for (const last of shown.filter(isInherited)) inherited.push({ configured, values: [last] });
+  }
+  const without = own.filter(({ values }) => values.length === 0).length;
   const note =
-    others.length === 0
+    own.length + ofBrokers.length === 0
       ? plain('no config was described or set')
-      : without > 0
-        ? message`${lack} for ${without} of ${say.counted(others.length, 'resource')}`
-        : undefined;
+      : message`${hasKey ? 'no matching key' : 'none'} seen for ${without} of ${say.counted(own.length, 'resource')}`;
   return [
-    { ...section(hasKey ? 'Configs' : 'Overrides', false, note), isWhole: true },
-    { ...section('Inherited from the brokers', true), isWhole: true },
-    ...loggers.map((each) =>
-      loggerSection(facts, each, `Loggers of broker ${/^\d+$/.test(each.resource.name) ? each.resource.name : '?'}`),
-    ),
+    partSection(facts, hasKey ? 'Configs' : 'Overrides', own, without > 0 || own.length + ofBrokers.length === 0 ? note : undefined),
+    partSection(facts, 'Inherited from the brokers', inherited, undefined, true),
+    ...alike(facts, ofBrokers).map((same) => brokerSection(facts, same)),
+    ...loggers.filter(({ rows }) => rows?.length),
   ];
 }
 
+/** Groups the parts of one cluster and type that have the same values. */
+function alike({ cluster }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[] {
+  return grouped(parts, ({ configured: { resource, server }, values }) => [
+    resource.type,
+    clusterIdOf(cluster, server),
+    values.map(({ key, value, source, isDescribed }) => [key, value, source, isDescribed]),
+  ]);
+}
+
+const UNLIMITED = { style: { maxRows: Number.POSITIVE_INFINITY } };
+
+function partSection(facts: PageFacts, title: string, parts: readonly Part[], note: Message | undefined, isBrief = false): Section {
+  const rows = alike(facts, parts).flatMap((same) => {
+    const names = resourceNames(facts, same, isBrief);
+    return same[0].values.map((last, at) => ({ last, names: at === 0 ? names : [] }));
+  });
+  return {
+    ...table(UNLIMITED, title, rows, [{ heading: 'resource', of: ({ names }) => names }, ...valueColumns(facts)], { note }),
+    isWhole: true,
+  };
+}
+
+/** A broker withholds the values of the keys that it doesn't know, so those keys are only named. */
+function brokerSection(facts: PageFacts, same: NonEmpty<Part>): Section {
+  const [{ values }] = same;
+  const withheld = values.filter(({ value, isSecret }) => value === null && isSecret);
+  const rows = values.filter((last) => !withheld.includes(last)).map((last) => ({ last }));
+  const keys = say.joined(', ', ...withheld.map(({ key }) => plain(visibleText(key))));
+  const options = {
+    note: values.length > 0 ? resourceNames(facts, same, false) : undefined,
+    facts: [withheld.length > 0 && message`set, but the broker withholds their values: ${keys}`],
+  };
+  return { ...table(UNLIMITED, 'Broker configs', rows, valueColumns(facts), options), isWhole: true };
+}
+
 /** `topic orders`, `topics a, b, c`; in brief, `40 topics`. */
-function resourceNames({ cluster, style }: PageFacts, all: readonly Configured[], isBrief: boolean): Message {
-  const [{ resource, server }] = all as [Configured];
+function resourceNames({ cluster, style }: PageFacts, parts: NonEmpty<Part>, isBrief: boolean): Message {
+  const all = parts.map(({ configured }) => configured);
+  const { resource, server } = parts[0].configured;
   const noun = codeName(resourceTypes, resource.type).toLowerCase().replaceAll('_', ' ');
   const kind = resource.type === TOPIC ? 'topic' : resource.type === GROUP ? 'group' : 'resource';
   const nameOf = ({ resource: each }: Configured) =>

@@ -55,7 +55,13 @@ export function lastValuesOf({ resource, server }: Configured, { scope }: Config
   for (const { key, to, at, effect, isSecret, ...change } of changesByResource(cluster).get(`${resource.type} ${resource.name}`) ?? []) {
     const known = values.get(key);
     const isLatest = scope.overlaps(at, null) && (known === undefined || !isAfter(known.at, at));
-    if (!isLatest || effect === 'not-applied' || servers.clusterOf(change.server) !== servers.clusterOf(server)) continue;
+    if (
+      !isLatest ||
+      effect === 'not-applied' ||
+      (effect === 'none' && known) ||
+      servers.clusterOf(change.server) !== servers.clusterOf(server)
+    )
+      continue;
     if (to.value === null && !isSecret) values.delete(key);
     else values.set(key, { key, value: to.value, source: to.source, isSecret, at, isDescribed: change.shownAt !== null });
   }

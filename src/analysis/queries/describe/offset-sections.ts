@@ -15,7 +15,7 @@ import * as say from '../../findings/say.ts';
 import { compareTimes, isAfter, spanOf } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
 import { derived } from '../../model/cluster.ts';
-import type { OffsetKind } from '../../model/details/partitions.ts';
+import type { OffsetKind, Told } from '../../model/details/partitions.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import type { PageFacts } from './page-facts.ts';
 import { range } from './request-context.ts';
@@ -134,12 +134,12 @@ function beginningOf(
   clients: readonly Client[],
 ): Beginning | null {
   const told = (facts.told.get(partition.likely) ?? []).filter(({ origin }) => clients.includes(origin.client));
-  const answered = positions.filter(({ firstOffset, origin }) => firstOffset >= 0 && facts.hasHappened(origin.first));
+  const answered = positions.filter(({ origin }) => facts.hasHappened(origin.first));
   const [earliest] = answered.sort((one, other) => compareTimes(one.origin.first, other.origin.first));
-  const first = earliest?.firstOffset ?? told.find((each) => each.first.unanswered !== undefined)?.first.unanswered;
-  if (first === undefined) return null;
-  const before = told.filter(({ origin }) => earliest === undefined || !isAfter(origin.first, earliest.origin.first));
-  const kind = OFFSET_KINDS.find((each) => before.some((known) => known.first[each] === first));
+  const first = earliest?.firstOffset ?? told.find((each) => each.first.unanswered)?.first.unanswered?.offset ?? -1;
+  if (first < 0) return null;
+  const explains = (known: Told['first'][OffsetKind]) => known?.offset === first && !(earliest && isAfter(known.at, earliest.origin.first));
+  const kind = OFFSET_KINDS.find((each) => told.some((known) => explains(known.first[each])));
   const wasRunning = earliest !== undefined && connectionOf(facts.cluster, earliest.origin)?.attempts === 0;
   return { offset: first, reason: kind ?? (wasRunning ? 'already reading' : null) };
 }

@@ -5,7 +5,7 @@
 import { unique } from '../../../base/collections.ts';
 import type { Description, Section } from '../../../contract/description.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { type Message, message, messageOf, plain, typed } from '../../../contract/message.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
@@ -25,7 +25,7 @@ import type { Configured } from './last-values.ts';
 import { offsetSection, partitionSection } from './offset-sections.ts';
 import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
-import { readSection, recordSection, writeSection } from './record-sections.ts';
+import { keySection, readSection, recordSection, writeSection } from './record-sections.ts';
 import { NO_SUBJECTS, type Subjects } from './subjects.ts';
 import { name, table } from './table.ts';
 
@@ -99,6 +99,7 @@ function topicPage(facts: PageFacts, topic: Topic): Page {
       configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
       partitionSection(facts, topic),
       recordSection(facts, topic, flows),
+      keySection(facts, topic),
       ...(flows.length > 0 ? [writeSection(facts, 'Writers', view), readSection(facts, 'Readers', view)] : []),
     ],
     related: [...groups.map(groupOption), ...flows.map(({ origin }) => clientOption(origin.client))],
@@ -184,13 +185,14 @@ function clientPage(facts: PageFacts, subjects: Subjects): Page {
           .slice(0, 3)
           .map((principal) => name('principal', principal)),
         all.length > 0 && all.every(({ principals }) => principals.length === 0) && plain('login not seen'),
+        ...profiles.slice(0, 1).map(([, { configs }]) => messageOf(configs, 'sasl.mechanism')),
         usages.length > 0 && activeTime(facts, usages),
       ),
     ],
     sections: [
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
       activitySection(facts, profiles),
-      ...(flows.length > 0 || profiles.some(([, { configs }]) => Object.keys(configs).length > 0)
+      ...(flows.length + memberships.length > 0
         ? [
             settingSection(
               facts,

@@ -3,7 +3,6 @@ import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { isRoutineError } from '../../../protocol/schema/error-table.ts';
 import { countResponses, type Failure } from '../../entities/failures.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { Sentences } from '../../findings/rule.ts';
@@ -26,6 +25,9 @@ import { table } from './table.ts';
 /** A consumer recovers from these by itself, but at a price: it skips or rereads records, or sends all its partitions again. */
 const costlyFetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND');
 
+/** Every group and every transactional id gets these while its coordinator loads or moves. */
+const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'COORDINATOR_LOAD_IN_PROGRESS', 'NOT_COORDINATOR');
+
 /** The findings about some subjects, and their causes; all findings if `subjects` is null. */
 export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subjects | null): Found[] {
   const all = findingsIn(scope, packets);
@@ -46,7 +48,9 @@ export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subje
 }
 
 export function findingSection(facts: PageFacts, subjects: Subjects | null): Section {
-  const found = findingsAbout(facts.options, subjects);
+  // The section on changes says more than a notice of a change does.
+  const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
+  const found = findingsAbout(facts.options, subjects).filter(isListed);
   const isProblem = ({ row }: Found) => row.severity === 'problem';
   return table(
     facts,
@@ -84,27 +88,18 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
     weight: countResponses(alike) + (alike.some((failure) => reported.get(failure)) ? 1e6 : 0),
     text: () => (alike[0].code === THROTTLED ? [throttleSentence(subjects, alike)] : errorSentences(facts, subjects, alike)),
   }));
-  const routine = routineCounts(
-    facts,
-    subjects,
-    own.filter((failure) => !isShown(failure)),
-  );
+  const routine = routineCounts(own.filter((failure) => !isShown(failure)));
   const events = [...errors, ...closeEvents(facts, subjects)];
   const footnote = routine.length > 0 && message`left out as routine: ${say.listed(routine)}`;
   return eventSection(facts, 'Errors and closed connections', events, footnote);
 }
 
-/** The model keeps no failure for an error that is a normal step of the protocol, so those of clients are taken from their requests. */
-function routineCounts({ usages }: PageFacts, { clients }: Subjects, failures: readonly Failure[]): Message[] {
-  const counts = new Map(
-    Array.from(
-      indexed(failures, ({ code }) => code),
-      ([code, same]) => [code, countResponses(same)],
-    ),
+function routineCounts(failures: readonly Failure[]): Message[] {
+  const byCode = indexed(
+    failures.filter(({ code }) => !coordinatorErrors.has(code)),
+    ({ code }) => code,
   );
-  for (const { origin, errors } of usages.filter((usage) => clients.includes(usage.origin.client)))
-    for (const [code, count] of errors ?? []) if (isRoutineError(origin.apiKey, code)) counts.set(code, (counts.get(code) ?? 0) + count);
-  return [...counts].sort(([, one], [, other]) => other - one).map(([code, count]) => message`${say.error(code)} (${say.number(count)})`);
+  return Array.from(byCode, ([code, same]) => message`${say.error(code)} (${say.number(countResponses(same))})`);
 }
 
 /** ` to client "a" (User:ann)`; nothing on the page of that client. */
@@ -123,9 +118,9 @@ function throttleSentence(subjects: Subjects, failures: NonEmpty<Failure>): Mess
 function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
   const [first] = failures;
   const { code, origin, details } = first;
-  const resources = failures.flatMap(({ topic, resource }) =>
-    topic ? [say.topic(topic)] : resource ? [say.resource(resource.typeName, resource.name)] : [],
-  );
+  const topics = failures.flatMap(({ topic }) => topic ?? []);
+  const others = failures.flatMap(({ topic, resource }) => (!topic && resource ? [say.resource(resource.typeName, resource.name)] : []));
+  const resources = [...(topics.length > 0 ? [say.topics(topics)] : []), ...others];
   const version = details.apiVersion === null ? [] : message` v${details.apiVersion}`;
   const what = message`${say.error(code)} for ${say.api(origin.apiKey)}${version}${resources.length > 0 ? message` of ${say.listed(resources)}` : ''}`;
   const records = sumOf(failures, (failure) => failure.records);
@@ -134,7 +129,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
     (each) => each !== undefined,
   );
   const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
-  const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text)]));
+  const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
   const { last } = spanOf(failures);
   return [
     message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${say.counted(records, 'record')}` : ''}`,
@@ -143,7 +138,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
     hintOf(cluster, first, last)?.sentence,
-    ...(request ? contextOf(cluster, [request, ...requests]) : []),
+    ...(request ? contextOf(cluster, [request, ...requests], 'errors') : []),
     recoverySentence(failures),
   ];
 }
@@ -167,7 +162,7 @@ function recoverySentence(failures: NonEmpty<Failure>): Message {
     same.reduce((one, other) => (elapsed(one.last, other.last) > 0 ? other : one)),
   );
   const recoveries = latest.flatMap(({ recovered }) => recovered ?? []);
-  if (recoveries.length === 0) return plain('no later success was seen');
+  if (recoveries.length === 0) return message`no success was seen after ${countResponses(failures) > 1 ? 'the last one' : 'it'}`;
   if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
   return message`it succeeded ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} after the last error`;
 }

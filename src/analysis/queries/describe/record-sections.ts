@@ -11,6 +11,7 @@ import { isSkewed } from '../../model/producers.ts';
 import { factsOf } from '../profiles/client-facts.ts';
 import { beginningOfFlow, lagOfFlow } from './offset-sections.ts';
 import type { PageFacts } from './page-facts.ts';
+import { range } from './request-context.ts';
 import { type Column, clientName, name, size, table, topicName } from './table.ts';
 
 /** A page names the clients of its flows unless it is about one, and their topics unless it is about one. */
@@ -112,7 +113,7 @@ function writeSentences(
         : plain('with no acknowledgement for one copy');
       return message`${who} sent ${say.counted(records, 'record')} twice; the first such batch was ${outcome}`;
     }),
-    isOff && message`the records of ${who} have timestamps from ${date(oldest)} to ${date(newest)} UTC`,
+    isOff && message`the records of ${who} have timestamps of ${range([oldest, newest], date)} UTC`,
     transactionsAborted > 0 &&
       message`of the transactions of ${who} in ${say.topic(topic)}, ${transactionsCommitted} were committed and ${transactionsAborted} aborted`,
   ];
@@ -156,23 +157,12 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
   );
 }
 
-/** The totals of a topic's records, and the counts of their keys and values. */
 export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Section {
-  const { cluster, details } = facts;
   const sent = facts.sent.filter((each) => each.topic === topic);
   const readers = flows.filter(({ role }) => role === 'consumer');
   if (sent.length + readers.length === 0) return { title: 'Records', note: plain('none seen') };
   const hasAcks = flows.some(({ role, acks }) => role === 'producer' && acks !== 0);
   const acknowledged = sumOf(sent, (each) => each.acknowledged);
-  const tallies = [...details.records.tallies.values()].filter(
-    (each) => topicAt(cluster, each.topic, each.server) === topic && each.records > 0,
-  );
-  const tally = tallies.find(({ source }) => source === 'written') ?? tallies[0];
-  const counts = tally && [
-    message`${say.number(tally.withoutKey)} have no key`,
-    message`${say.number(tally.nullValues)} a null value`,
-    message`${say.number(tally.emptyValues)} an empty value`,
-  ];
   return table(
     facts,
     'Records',
@@ -181,17 +171,30 @@ export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Fl
       { heading: 'sent', of: () => (sent.length === 0 ? null : sumOf(sent, ({ records }) => records)), isExpected: true },
       { heading: 'acknowledged', of: () => (hasAcks ? acknowledged : null) },
       { heading: 'appended', of: () => (hasAcks ? acknowledged - sumOf(sent, (each) => each.acknowledgedAgain) : null) },
-      { heading: 'read, by all readers', of: () => (readers.length === 0 ? null : sumOf(readers, ({ records }) => records)) },
+      { heading: 'read by all readers', of: () => (readers.length === 0 ? null : sumOf(readers, ({ records }) => records)) },
     ],
-    {
-      facts: [
-        tally &&
-          counts &&
-          message`of ${details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}, ${say.listed(counts)}`,
-        tally &&
-          tally.keys > 0 &&
-          message`of ${say.counted(tally.keys, 'different key')}, ${say.number(tally.keysInSeveralPartitions)} are in several partitions`,
-      ],
-    },
+  );
+}
+
+/** Counts over the keys and values of the records that were written, or else of those that were read. */
+export function keySection(facts: PageFacts, topic: Topic): Section {
+  const { cluster, details } = facts;
+  const tallies = [...details.records.tallies.values()].filter(
+    (each) => topicAt(cluster, each.topic, each.server) === topic && each.records > 0,
+  );
+  const tally = tallies.find(({ source }) => source === 'written') ?? tallies[0];
+  if (tally === undefined) return { title: 'Keys and values' };
+  return table(
+    facts,
+    'Keys and values',
+    [tally],
+    [
+      { heading: 'no key', of: ({ withoutKey }) => withoutKey },
+      { heading: 'null value', of: ({ nullValues }) => nullValues },
+      { heading: 'empty value', of: ({ emptyValues }) => emptyValues },
+      { heading: 'different keys', of: ({ keys }) => keys },
+      { heading: 'keys in several partitions', of: ({ keysInSeveralPartitions }) => keysInSeveralPartitions },
+    ],
+    { note: message`of ${details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}` },
   );
 }

@@ -1,4 +1,4 @@
-import { maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
@@ -30,19 +30,26 @@ export function requestName({ call, declared }: SentRequest): Message {
 }
 
 /** `requests` are of one API. */
-export function contextOf(cluster: Cluster, requests: NonEmpty<SentRequest>): Sentences {
-  return [sizeSentence(requests), silenceSentence(requests), versionSentence(cluster, requests[0])];
+export function contextOf(cluster: Cluster, requests: NonEmpty<SentRequest>, before: 'errors' | 'closes'): Sentences {
+  return [sizeSentence(requests, before), silenceSentence(requests), versionSentence(cluster, requests[0])];
 }
 
-function sizeSentence(requests: NonEmpty<SentRequest>): Message | false {
-  const usages = [...new Set(requests.map(({ usage }) => usage))];
+/** Before errors, `requests` are only the first of each episode, so they are compared with the requests that got no error. */
+function sizeSentence(requests: NonEmpty<SentRequest>, before: 'errors' | 'closes'): Message | false {
+  const usages = unique(requests, ({ usage }) => usage);
   const sizes = requests.map(({ bytes }) => bytes);
-  const others = sumOf(usages, (usage) => usage.requests) - requests.length;
-  const mean = (sumOf(usages, ({ requestBytes }) => requestBytes) - sumOf(sizes, (bytes) => bytes)) / others;
-  const largest = maxOf(sizes, (bytes) => bytes);
+  const [count, bytes] =
+    before === 'errors'
+      ? [sumOf(usages, ({ failed }) => failed), sumOf(usages, ({ failedBytes }) => failedBytes)]
+      : [sizes.length, sumOf(sizes, (size) => size)];
+  const others = sumOf(usages, (usage) => usage.requests) - count;
+  const mean = (sumOf(usages, ({ requestBytes }) => requestBytes) - bytes) / others;
+  const largest = maxOf(sizes, (size) => size);
   if (largest < MIN_LARGE_BYTES || largest < mean * UNUSUAL_FACTOR) return false;
-  const usual = others > 0 && message`the ${say.counted(others, 'other request')} of that API averaged ${amount(mean)}`;
-  return say.joined('; ', message`${requests.length > 1 ? 'these requests' : 'that request'} had ${range(sizes, amount)}`, usual);
+  const which = count === 1 ? 'that request' : sizes.length < count ? 'the first request' : 'these requests';
+  const rest =
+    before === 'errors' ? message`${say.counted(others, 'such request')} without an error` : say.counted(others, 'other such request');
+  return say.joined('; ', message`${which} had ${range(sizes, amount)}`, others > 0 && message`${rest} averaged ${amount(mean)}`);
 }
 
 function silenceSentence(requests: NonEmpty<SentRequest>): Message | false {

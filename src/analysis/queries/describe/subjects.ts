@@ -21,6 +21,11 @@ export interface Subjects {
 
 export const NO_SUBJECTS: Subjects = { topics: [], groups: [], clients: [], hosts: [], brokers: [] };
 
+/** The client of a page that is about one client; its sentences needn't name it. */
+export function soleClient({ clients }: Subjects): Client | undefined {
+  return clients.length === 1 ? clients[0] : undefined;
+}
+
 /** What a fact is about. */
 export interface Mentioned {
   readonly topics?: readonly (Topic | null)[] | undefined;

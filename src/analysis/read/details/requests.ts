@@ -1,4 +1,3 @@
-import { firstError } from '../../../protocol/decode/first-error.ts';
 import type { Details } from '../../model/details/details.ts';
 import { ConnectionLog } from '../../model/details/request-log.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -37,19 +36,21 @@ export function requestDetails({ requests, topics, listeners }: Details, choice:
       }
       if (!response?.hasErrorCode) return;
       requests.failed.set(origin.first, request);
-      const codes = new Set<number>();
-      firstError(response, (code) => {
-        codes.add(code);
-        return false;
-      });
-      for (const code of codes) request.usage.failed(code);
+      request.usage.failed++;
+      request.usage.failedBytes += request.bytes;
     },
 
     closed(_connection, closing, session) {
       const log = logs.get(session);
       const request = log?.waiting ?? log?.latest;
       if (log && request && scope.overlaps(closing.at))
-        requests.closes.push({ ...closing, origin: request.usage.origin, request, requests: log.requests });
+        requests.closes.push({
+          ...closing,
+          origin: request.usage.origin,
+          request,
+          requests: log.requests,
+          isUnnegotiated: session.isUnnegotiated,
+        });
     },
 
     Metadata({ origin, request, response, decoded }) {
