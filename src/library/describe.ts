@@ -45,7 +45,7 @@ export function describeAnswer(
   const query = { scope, details, showSecrets, packets: new PacketNames(captures), hasKey: keys && ((each: string) => keys.key(each)) };
   return {
     ...pass,
-    // The rules' evidence and a topic's records are matched by name, so the names of topic ids are looked for ahead.
+    // A topic's records are chosen by its name, so the names of topic ids are looked for ahead.
     ...(choice.asksFor(TOPIC) && { namesTopics: true }),
     subject: choice.filter,
     rows(record) {

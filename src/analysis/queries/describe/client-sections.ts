@@ -5,14 +5,16 @@ import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageOf, plain } from '../../../contract/message.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import { keyInLibrary } from '../../../contract/profile-words.ts';
-import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { type Connection, isForKafka, type Outcome } from '../../entities/connections.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { wouldShowClosing } from '../../inference/coverage.ts';
 import { elapsed } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
+import type { Description } from '../../model/configs/facts.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import type { Server } from '../../model/server.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -61,8 +63,21 @@ export function activitySection(facts: PageFacts, profiles: readonly (readonly [
       note: facts.scope.filter && rows.length > 0 ? plain('over the whole capture') : undefined,
       prose: profiles.length > 1,
       weightOf: ({ line, isFirst }) => Number(line.isUnusual) + 2 * Number(isFirst),
+      facts: [describedSentence(facts, clients)],
       toneOf: ({ line }) => (line.isUnusual ? 'notable' : undefined),
     },
+  );
+}
+
+/** The model knows who described a resource by client id only. */
+function describedSentence({ cluster }: PageFacts, clients: readonly Client[]): Message | false {
+  const isOwn = ({ clientId, otherClients }: Description) => clients.some(({ id }) => id === clientId || otherClients?.has(id));
+  const described = [...cluster.configs.resources()].filter(({ descriptions }) => descriptions.some(isOwn));
+  const sentConfigs = clients.some((client) => cluster.profiles.of(client)?.requests.get(DESCRIBE_CONFIGS));
+  return (
+    sentConfigs &&
+    described.length > 0 &&
+    message`described the configs of ${resourcesMessage(described.map((resource) => ({ resource })))}`
   );
 }
 

@@ -7,12 +7,16 @@ import { type Connection, isForKafka, isProxyHeader, isTls, resolved } from '../
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { elapsed, isAfter, spanOf } from '../../instants.ts';
+import { stalls } from '../../inference/network/paths.ts';
+import { elapsed, isAfter, type Span, spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Unanswered } from '../../model/connections.ts';
 import type { Close } from '../../model/details/request-log.ts';
 import type { Event } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { amount, contextOf, fetchLimitSentence, range, requestName } from './request-context.ts';
-import { concerning, type Subjects } from './subjects.ts';
+import { concerning, type Subjects, soleClient } from './subjects.ts';
 
 /** A client that shuts down doesn't wait for its last request, least of all for a long poll. */
 const IMPATIENT_MILLIS = 1000;
@@ -92,7 +96,7 @@ function closedConnections(facts: PageFacts, subjects: Subjects): Event[] {
 function openingOf({ cluster }: PageFacts, subjects: Subjects, closes: NonEmpty<Close>, closer: Close['by'] | 'network'): Message {
   const clients = unique(closes, ({ origin }) => origin.client);
   const brokers = say.brokers(closes.map(({ origin }) => brokerAt(cluster, origin.server)));
-  const isOwnPage = subjects.clients.length === 1 && subjects.groups.length === 0;
+  const isOwnPage = soleClient(subjects) !== undefined;
   const what = message`${closes[0].beganWithReset ? 'reset' : 'closed'} ${say.counted(closes.length, 'connection')}`;
   if (closer === 'client') return message`${isOwnPage ? 'the client' : say.clientsInBrief(clients)} ${what} to ${brokers}`;
   const whose = isOwnPage ? [] : message` of ${say.clientsInBrief(clients)}`;
@@ -108,10 +112,10 @@ function closeSentences({ cluster }: PageFacts, opening: Message, closes: NonEmp
     amount,
   );
   const moment = {
-    sent: message`${delay} after a ${requestName(request)}`,
-    waiting: message`${delay} after a ${requestName(request)}, before any response`,
-    cut: message`during a response of ${responseBytes} to a ${requestName(request)}`,
-    answered: message`${delay} after a response of ${responseBytes} to a ${requestName(request)}`,
+    sent: message`${delay} after ${requestName(request)}`,
+    waiting: message`${delay} after ${requestName(request)}, before any response`,
+    cut: message`during a response of ${responseBytes} to ${requestName(request)}`,
+    answered: message`${delay} after a response of ${responseBytes} to ${requestName(request)}`,
   }[stateOf(closes[0])];
   const counts = closes.map((close) => close.requests);
   const isEarly = by === 'server' && counts.every((count) => count <= 2);
@@ -120,8 +124,25 @@ function closeSentences({ cluster }: PageFacts, opening: Message, closes: NonEmp
     isEarly && message`that was request ${range(counts, say.number)} on the connection`,
     closes.every(({ isUnnegotiated }) => isUnnegotiated) && plain('the server had refused ApiVersions, and the client had not asked again'),
     ...contextOf(cluster, requests, 'closes'),
+    retransmissionSentence(cluster, closes),
     by === 'client' && fetchLimitSentence(request, stateOf(closes[0]) === 'waiting'),
   ];
+}
+
+function retransmissionSentence(cluster: Cluster, closes: readonly Close[]): Message | false {
+  const streams = new Set(closes.map(({ request }) => request.call.connection.stream));
+  const lost = stalls(cluster).filter(
+    ({ stream, kind, sender, outcome }) =>
+      streams.has(stream) && kind === 'unacknowledged' && sender === 'client' && outcome !== 'recovered',
+  );
+  const retransmissions = say.counted(
+    sumOf(lost, (stall) => stall.retransmissions),
+    'retransmission',
+  );
+  return (
+    lost.length > 0 &&
+    message`on ${say.counted(lost.length, 'connection')}, TCP got no acknowledgement of the client's data, after ${retransmissions}`
+  );
 }
 
 /** Connections without a Kafka request have no client id, so only their host relates them to a client. */
@@ -183,25 +204,40 @@ function tlsAlerts({ cluster, scope }: PageFacts, subjects: Subjects): Event[] {
   });
 }
 
+/** Requests that were still waiting at the end, and those whose response came out of order. */
 function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
   const { cluster, end } = facts;
   const isConcerned = concerning(subjects);
-  const isAbout = ({ origin: { client, server, first } }: { readonly origin: Close['origin'] }) =>
+  const isAbout = ({ origin: { client, server, first } }: { readonly origin: Origin }) =>
     facts.scope.overlaps(first) && isConcerned({ clients: [client], brokers: [brokerAt(cluster, server)] });
-  const overdue = cluster.connections.unanswered.all().filter((each) => {
-    const allowed = Number.isFinite(each.allowedWait.allowedMillis) ? each.allowedWait.allowedMillis : 0;
-    return each.reason === 'capture-ended' && elapsed(each.origin.first, end) >= allowed + OVERDUE_MILLIS && isAbout(each);
-  });
-  const overtaken = cluster.connections.overtaken.all().filter(isAbout);
-  const eventOf = (all: readonly { readonly origin: Close['origin'] }[], what: (longest: Message) => Message): Event | [] => {
-    if (all.length === 0) return [];
-    const span = spanOf(all.map(({ origin }) => origin.first));
-    const brokers = say.brokers(all.map(({ origin }) => brokerAt(cluster, origin.server)));
-    const requests = message`${say.counted(all.length, 'request')} to ${brokers} (${say.listed(all.map(({ origin }) => say.api(origin.apiKey)))})`;
-    return { ...span, weight: all.length, text: () => [message`${requests} ${what(say.duration(elapsed(span.first, end)))}`] };
-  };
+  const allowedMillis = ({ allowedWait }: Unanswered) => (Number.isFinite(allowedWait.allowedMillis) ? allowedWait.allowedMillis : 0);
+  const overdue = cluster.connections.unanswered
+    .all()
+    .filter(
+      (each) => each.reason === 'capture-ended' && elapsed(each.origin.first, end) >= allowedMillis(each) + OVERDUE_MILLIS && isAbout(each),
+    );
+  const [ahead] = overdue.flatMap(({ behind }) => (behind && allowedMillis(behind) > 0 ? behind : []));
   return [
-    eventOf(overdue, (longest) => message`still had no response at the end, after up to ${longest}`),
-    eventOf(overtaken, () => message`got a response only after a later request on the same connection`),
-  ].flat();
+    ...requestEvents(cluster, overdue, (requests, { first }) => [
+      message`${requests} still had no response at the end, after up to ${say.duration(elapsed(first, end))}`,
+      ahead &&
+        message`an earlier ${say.api(ahead.origin.apiKey)} on the same connection allowed the broker to wait ${say.duration(allowedMillis(ahead))}`,
+    ]),
+    ...requestEvents(cluster, cluster.connections.overtaken.all().filter(isAbout), (requests) => [
+      message`${requests} got a response only after a later request on the same connection`,
+    ]),
+  ];
+}
+
+/** One event for all these requests; none if there are none. */
+function requestEvents(
+  cluster: Cluster,
+  all: readonly { readonly origin: Origin }[],
+  text: (requests: Message, span: Span) => Sentences,
+): Event[] {
+  if (all.length === 0) return [];
+  const span = spanOf(all.map(({ origin }) => origin.first));
+  const brokers = say.brokers(all.map(({ origin }) => brokerAt(cluster, origin.server)));
+  const apis = say.listed(all.map(({ origin }) => say.api(origin.apiKey)));
+  return [{ ...span, weight: all.length, text: () => text(message`${say.counted(all.length, 'request')} to ${brokers} (${apis})`, span) }];
 }

@@ -14,7 +14,7 @@ import { type Configured, configuredResources, lastValueRow, lastValuesOf } from
 import { type DescribeOptions, PageFacts, type PageStyle } from './page-facts.ts';
 import { pageOf } from './pages.ts';
 import { findingsAbout } from './problem-sections.ts';
-import { chosenSubjects, type Subjects, subjectsOfPages } from './subjects.ts';
+import { chosenSubjects, NO_SUBJECTS, type Subjects, subjectsOfPages, unidentifiedBroker } from './subjects.ts';
 
 const NO_STYLE: PageStyle = { clock: () => '', explain: () => null, maxRows: 0 };
 
@@ -35,6 +35,12 @@ export function describePages(options: DescribeOptions, choice: SubjectChoice, s
   const withCaveats = (page: Description) => ({ ...page, caveats });
   if (pages) return pages.map((each) => withCaveats(pageOf(facts, each)));
   const resources = chosenResources(facts, choice);
+  const broker =
+    /^broker:\d+$/i.test(choice.filter?.options.resource ?? '') && resources.length === 0 ? unidentifiedBroker(facts) : undefined;
+  if (broker) {
+    caveats.unshift(plain('This is the only broker in the capture. Its id was not seen, so it may not be the one that you asked for.'));
+    return [withCaveats(pageOf(facts, { ...NO_SUBJECTS, brokers: [broker] }))];
+  }
   const isEmpty = resources.length === 0 && Object.values(subjects).every(({ length }) => length === 0);
   return isEmpty && choice.filter ? [] : [withCaveats(indexPage(facts, subjects, resources, choice.filter !== null))];
 }

@@ -19,7 +19,7 @@ import { closeEvents } from './close-events.ts';
 import { eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { contextOf } from './request-context.ts';
-import { concerning, type Subjects } from './subjects.ts';
+import { concerning, type Subjects, soleClient } from './subjects.ts';
 import { table } from './table.ts';
 
 /** A consumer recovers from these by itself, but at a price: it skips or rereads records, or sends all its partitions again. */
@@ -104,7 +104,7 @@ function routineCounts(failures: readonly Failure[]): Message[] {
 
 /** ` to client "a" (User:ann)`; nothing on the page of that client. */
 function recipients(subjects: Subjects, failures: NonEmpty<Failure>): Message {
-  if (subjects.clients.length === 1 && subjects.groups.length === 0) return [];
+  if (soleClient(subjects) !== undefined) return [];
   const clients = unique(failures, ({ origin }) => origin.client);
   return message` to ${clients.length === 1 ? say.actor(failures[0].origin) : say.clients(clients)}`;
 }

@@ -13,6 +13,8 @@ import type { SentRequest } from '../../model/details/request-log.ts';
 const UNUSUAL_FACTOR = 2;
 const MIN_LARGE_BYTES = 1000;
 const MIN_SILENCE_MILLIS = 5000;
+/** Worth a sentence even if the client has no usual interval: firewalls drop idle connections from about this long. */
+const LONG_SILENCE_MILLIS = 60_000;
 
 /** `2 ms`, `2 ms to 17 ms` */
 export function range(values: readonly number[], text: (value: number) => Message): Message {
@@ -57,6 +59,8 @@ function silenceSentence(requests: NonEmpty<SentRequest>): Message | false {
   if (silences.length < requests.length) return false;
   const { usage } = requests[0];
   const interval = usage.requests > requests.length + 1 ? usage.intervals.percentiles()?.p50 : undefined;
+  const isUnusual = (millis: number) => millis >= (interval === undefined ? LONG_SILENCE_MILLIS : interval * UNUSUAL_FACTOR);
+  if (!silences.every(isUnusual)) return false;
   const usual = interval !== undefined && message`that request usually comes every ${say.duration(interval)}`;
   return say.joined('; ', message`the connection had been silent for ${range(silences, say.duration)} before`, usual);
 }

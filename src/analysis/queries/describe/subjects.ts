@@ -22,8 +22,8 @@ export interface Subjects {
 export const NO_SUBJECTS: Subjects = { topics: [], groups: [], clients: [], hosts: [], brokers: [] };
 
 /** The client of a page that is about one client; its sentences needn't name it. */
-export function soleClient({ clients }: Subjects): Client | undefined {
-  return clients.length === 1 ? clients[0] : undefined;
+export function soleClient({ clients, hosts }: Subjects): Client | undefined {
+  return clients.length === 1 && hosts.length > 0 ? clients[0] : undefined;
 }
 
 /** What a fact is about. */
@@ -83,6 +83,12 @@ function allGroups({ cluster, details, flows, offsets, shareOffsets, failures }:
     ...Array.from(details.partitions.uncommitted.values(), ({ group, origin }) => groupAt(cluster, group, origin.server)),
     ...operationsOf(cluster).flatMap((operation) => ('group' in operation ? operation.group : [])),
   ];
+}
+
+/** The capture's only broker, if no response shows its node id. */
+export function unidentifiedBroker(facts: PageFacts): Broker | undefined {
+  const [only, other] = new Set(allBrokers(facts));
+  return other === undefined && only?.nodeId === null ? only : undefined;
 }
 
 function allBrokers({ cluster, details, usages, connections }: PageFacts): Broker[] {
