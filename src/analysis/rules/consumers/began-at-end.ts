@@ -7,9 +7,10 @@ import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { secondsOf } from '../../model/series.ts';
-import { groupConfigAt, shareApis } from './shared/share-groups.ts';
+import { groupConfigAt } from './shared/share-groups.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 
 const RESET_KEY = 'share.auto.offset.reset';
@@ -74,6 +75,8 @@ function describe(starts: NonEmpty<GroupStart>): Finding {
 
 /** A new share group that began at the end of a partition. `origin` is its first ShareFetch. */
 interface ShareStart extends Pick<SharePartition, 'origin' | 'group' | 'topic' | 'partition'> {
+  /** The first ShareFetch that got records, or else the latest one. */
+  readonly shownBy: Origin;
   readonly offset: number;
   /** Otherwise `offset` is only the last known end, or the first offset that a captured member got. */
   readonly isExact: boolean;
@@ -99,10 +102,11 @@ function shareStartAtEnd(cluster: Cluster, share: SharePartition): ShareStart | 
   const offset = lowest?.offset ?? end ?? 0;
   if ((end ?? offset) <= (log?.logStartOffset ?? 0) || offset < (end ?? 0)) return null;
   const hadRecords = (log?.logStartOffset ?? log?.highWatermark.first?.value ?? offset) < offset;
-  const hasWaited = elapsed(origin.last, (lowest?.origin ?? session.latest).first) >= SHARE_START_MILLIS;
+  const shownBy = lowest?.origin ?? session.latest;
+  const hasWaited = elapsed(origin.last, shownBy.first) >= SHARE_START_MILLIS;
   if (reset === null && !hasWaited && !(hadRecords && lowest !== null)) return null;
   const isExact = lowest !== null && (isNew || offset === end);
-  return { origin, group, topic, partition, offset, isExact, hadRecords, isLatest: reset !== null, isCertain: isNew };
+  return { origin, group, topic, partition, shownBy, offset, isExact, hadRecords, isLatest: reset !== null, isCertain: isNew };
 }
 
 function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
@@ -124,6 +128,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
     ],
     about: { groups: [group], topics: [topic], configKeys: [RESET_KEY] },
     resource: topic,
-    evidence: { view: 'lines', apis: shareApis, resource: group },
+    last: spanOf(starts.map(({ shownBy }) => shownBy)).last,
+    evidence: { view: 'trace', clients: origins.map(({ client }) => client) },
   });
 }
