@@ -15,6 +15,7 @@ import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
+import { growingShareLags } from './shared/share-lag.ts';
 import { shortName } from './shared/wording.ts';
 
 /**
@@ -48,7 +49,8 @@ export const lagGrowing: Rule = {
     title: 'Growing consumer lag',
     what:
       'A group or a consumer reads a topic more slowly than the topic is written, so its lag keeps growing. ' +
-      'Lag is measured at each commit, or at each Fetch if the capture has no commits.',
+      'Lag is measured at each commit, or at each Fetch if the capture has no commits. ' +
+      'For a share group, it is the lag that the broker reports.',
     routineWhen: 'A batch job writes a burst of records, and the consumers catch up afterwards.',
     action: 'Speed up the processing, or add consumers up to one for each partition. Do so before retention deletes unread records.',
   },
@@ -59,6 +61,7 @@ export const lagGrowing: Rule = {
         const growth = detectGrowth(topicLag);
         if (growth !== null) yield describe(topicLag, growth);
       }
+    yield* growingShareLags(cluster);
   },
 };
 
