@@ -3,8 +3,8 @@ import test from 'ava';
 import { type DissectSettings, summary } from '../../src/index.ts';
 import * as limits from '../../src/limits.ts';
 import { changed, heartbeat, range } from '../analysis/group-lab.ts';
-import { apiVersions, frame, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
-import { shareAcknowledge } from '../analysis/share-lab.ts';
+import { apiVersions, captureOf, frame, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
+import { ACCEPT, RENEW, shareAcknowledge, shareFetch, worker } from '../analysis/share-lab.ts';
 import { batch, commit, fetch, idOf, produce, topicNames, topicsOf } from '../analysis/traffic-lab.ts';
 import { describe, described, request, response } from '../helpers/kafka-script.ts';
 import { type Link, type LongCapture, longCapture } from '../helpers/long-capture.ts';
@@ -273,6 +273,17 @@ const ofSummary: Excesses = {
         changed(shareAcknowledge(0), { memberId: 'm', shareSessionEpoch: 1, topics: topicsOf(places, { acknowledgementBatches: [] }) }),
       ),
     /of share groups/,
+  ],
+  MAX_SHARE_RANGES: [
+    (limit) => {
+      const acceptsEveryOther = range(2 * limit + 1).map((offset) => (offset % 2 === 0 ? RENEW : ACCEPT));
+      const script = [
+        shareFetch(1, { acquires: [0, 2 * limit, 1] }),
+        shareAcknowledge(2, { acknowledges: [0, 2 * limit, ...acceptsEveryOther] }),
+      ];
+      return captureOf(worker(1, script));
+    },
+    /records in flight in share groups/,
   ],
   MAX_FETCH_POSITIONS: [(limit) => partitions(limit, (places) => fetch(0, places, {})), /fetch offsets of further/],
   MAX_PRODUCERS: [

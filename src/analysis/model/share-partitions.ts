@@ -1,4 +1,4 @@
-import { MAX_SHARE_ENTRIES } from '../../limits.ts';
+import { MAX_SHARE_ENTRIES, MAX_SHARE_RANGES } from '../../limits.ts';
 import { type AcknowledgedRange, type AcquiredRange, type OffsetRange, type ShareTransfer, sizeOf } from '../../protocol/decode/shares.ts';
 import type { Client, Origin } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -6,6 +6,7 @@ import { secondsOf } from './series.ts';
 import { type ShareEvent, shareKey } from './shares.ts';
 
 export const INVALID_RECORD_STATE = 121;
+const IN_FLIGHT = 'further records in flight in share groups';
 /** A lock begins when the broker acquires the records, which is at most this long before the end of its response. */
 const RESPONSE_SECONDS = 1;
 /** The lowest value of `share.delivery.count.limit` (`ShareGroupConfig.java`). */
@@ -69,7 +70,7 @@ export class SharePartitions extends PerClusterStore {
   readonly creations = this.perCluster<string, Origin>('new share groups', MAX_SHARE_ENTRIES);
   readonly #partitions = this.perCluster<string, SharePartition>('partitions of share groups', MAX_SHARE_ENTRIES);
   /** For partitions, acquisitions and expired locks. It refuses a partition before the map would evict one. */
-  readonly #budget = this.budget('further records in flight in share groups', MAX_SHARE_ENTRIES);
+  readonly #budget = this.budget(IN_FLIGHT, MAX_SHARE_ENTRIES);
 
   all(): Iterable<SharePartition> {
     return this.#partitions.values();
@@ -141,7 +142,7 @@ export class SharePartitions extends PerClusterStore {
       if (isExpiry) this.#countExpired(partition, held, origin, 'deliveredAgain');
       return null;
     });
-    if (this.#budget.take()) partition.acquisitions.splice(index, 0, acquisition);
+    if (this.#reserve(partition.acquisitions.length)) partition.acquisitions.splice(index, 0, acquisition);
   }
 
   #countExpired(partition: SharePartition, held: Acquisition, origin: Origin, effect: 'deliveredAgain' | 'refused'): void {
@@ -170,8 +171,15 @@ export class SharePartitions extends PerClusterStore {
       if (next < held.next) parts.push({ ...held, first: next });
     }
     this.#budget.release(to - from);
-    acquisitions.splice(from, to - from, ...parts.filter((part): part is Acquisition => part !== null && this.#budget.take()));
+    const others = acquisitions.length - (to - from);
+    acquisitions.splice(from, to - from, ...parts.filter((part) => part !== null).filter((_, index) => this.#reserve(others + index)));
     return firstEndingAfter(acquisitions, range.first);
+  }
+
+  /** Returns whether a partition that has this many acquisitions may get another. */
+  #reserve(count: number): boolean {
+    if (count >= MAX_SHARE_RANGES) this.limits.drop(IN_FLIGHT);
+    return count < MAX_SHARE_RANGES && this.#budget.take();
   }
 
   #ensure(event: ShareEvent): SharePartition | null {
