@@ -10,8 +10,6 @@ import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 import type { Topics } from './topics.ts';
 
-export { POLL_INTERVAL_MILLIS } from './members.ts';
-
 /** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
 const REASON_LENGTH = 255;
 /** The most statuses kept for a member. A coordinator sends only one about topics, and few others. */
