@@ -53,7 +53,7 @@ export const NO_REQUESTS: readonly PendingRequest[] = [];
  * share an id, `ResponseSide` lets the response's content decide. After a loss, a response that fits several requests is paired with the
  * newest. If the client reuses ids while they are in flight, it is reported and paired with none.
  *
- * The requests form a linked list in the order of sending, with an index by id while there are many. This is tuned for
+ * The requests form a linked list in the order of sending, with an index by id if a search among many is needed. This is tuned for
  * `npm run bench -- --only small`, where every packet is a request or a response.
  */
 export class PendingRequests {
@@ -64,8 +64,10 @@ export class PendingRequests {
   #size = 0;
   #keptBytes = 0;
   #lastClientId: Uint8Array | null = null;
-  /** By correlation id, oldest first, without SASL tokens; null while few requests are pending. */
+  /** By correlation id, oldest first, without SASL tokens; null until it is needed. */
   #byId: Map<number, Queue<PendingRequest>> | null = null;
+  /** The ids rise from the oldest request to the newest, as they nearly always do, so no two are equal. */
+  #areIdsRising = true;
   /** The highest `ordinal` of an answered request. */
   #lastAnswered = -1;
 
@@ -112,6 +114,7 @@ export class PendingRequests {
   add(request: PendingRequest): void {
     request.isWaiting = true;
     request.before = this.#newest;
+    this.#areIdsRising = this.#newest === null || (this.#areIdsRising && request.correlationId > this.#newest.correlationId);
     if (this.#newest === null) this.#oldest = request;
     else this.#newest.after = request;
     this.#newest = request;
@@ -119,13 +122,14 @@ export class PendingRequests {
     this.keep(request, REQUEST_BYTES + (request.clientId === this.#lastClientId ? 0 : (request.clientId?.length ?? 0)));
     this.#lastClientId = request.clientId;
     if (this.#byId !== null) addTo(this.#byId, request);
-    else if (this.#size === INDEXED_FROM) this.#byId = this.#index();
   }
 
-  #index(): Map<number, Queue<PendingRequest>> {
-    const byId = new Map<number, Queue<PendingRequest>>();
-    for (let request = this.#oldest; request !== null; request = request.after) addTo(byId, request);
-    return byId;
+  /** Null if a linear search is faster. */
+  #index(): Map<number, Queue<PendingRequest>> | null {
+    if (this.#byId !== null || this.#size < INDEXED_FROM) return this.#byId;
+    this.#byId = new Map();
+    for (let request = this.#oldest; request !== null; request = request.after) addTo(this.#byId, request);
+    return this.#byId;
   }
 
   /** Removes and returns the oldest request if the count or the memory exceeds its limit; else null. */
@@ -138,7 +142,10 @@ export class PendingRequests {
 
   /** The requests with this correlation id, oldest first. The list is valid only until a request is added or removed. */
   withId(correlationId: number): ReadonlyList<PendingRequest> {
-    if (this.#byId !== null) return this.#byId.get(correlationId) ?? NO_REQUESTS;
+    const oldest = this.#oldest;
+    if (this.#areIdsRising && oldest?.correlationId === correlationId && !oldest.isToken) return [oldest];
+    const index = this.#index();
+    if (index !== null) return index.get(correlationId) ?? NO_REQUESTS;
     let found: PendingRequest[] | null = null;
     for (let request = this.#oldest; request !== null; request = request.after) {
       if (request.correlationId !== correlationId || request.isToken) continue;
@@ -151,15 +158,18 @@ export class PendingRequests {
   /** The oldest request with this correlation id; null if there is none. */
   oldestWithId(correlationId: number): PendingRequest | null {
     let request = this.#oldest;
-    if (this.#byId !== null && request?.correlationId !== correlationId) return this.#byId.get(correlationId)?.oldest ?? null;
+    const index = request?.correlationId === correlationId ? null : this.#index();
+    if (index !== null) return index.get(correlationId)?.oldest ?? null;
     while (request !== null && (request.correlationId !== correlationId || request.isToken)) request = request.after;
     return request;
   }
 
   /** The newest request with this correlation id; null if there is none. */
   newestWithId(correlationId: number): PendingRequest | null {
-    if (this.#byId !== null) return this.#byId.get(correlationId)?.newest ?? null;
     let request = this.#newest;
+    if (request === null || (this.#areIdsRising && correlationId > request.correlationId)) return null;
+    const index = this.#index();
+    if (index !== null) return index.get(correlationId)?.newest ?? null;
     while (request !== null && (request.correlationId !== correlationId || request.isToken)) request = request.before;
     return request;
   }
