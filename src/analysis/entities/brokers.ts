@@ -34,13 +34,14 @@ const nodes = derived((cluster) => {
   return all;
 });
 
-const withoutNodeId = derived(() => new Map<Server, Broker>());
+const byServer = derived(() => new Map<Server, Broker>());
 
 /** The broker behind a server. */
 export function brokerAt(cluster: Cluster, server: Server): Broker {
-  const nodeId = cluster.brokers.nodeAt(server);
-  if (nodeId !== null) return brokerWithId(cluster, nodeId, server);
-  return interned(withoutNodeId(cluster), server, () => ({ nodeId, clusterId: clusterIdOf(cluster, server), servers: [server] }));
+  return interned(byServer(cluster), server, () => {
+    const nodeId = cluster.brokers.nodeAt(server);
+    return nodeId === null ? { nodeId, clusterId: clusterIdOf(cluster, server), servers: [server] } : brokerWithId(cluster, nodeId, server);
+  });
 }
 
 /** The broker with a node id, in the cluster of the server that mentioned it. */

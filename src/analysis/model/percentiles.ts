@@ -21,10 +21,15 @@ export class TimeHistogram {
   record(nanos: number): void {
     if (!(nanos >= 0)) return;
     const step = stepOf(nanos);
-    this.#pages[step >> STEP_BITS] ??= new Float64Array(STEPS);
-    ((this.#pages[step >> STEP_BITS] as Float64Array)[step % STEPS] as number)++;
+    const page = this.#pages[step >> STEP_BITS] ?? this.#addPage(step >> STEP_BITS);
+    (page[step & (STEPS - 1)] as number)++;
     this.#total++;
     if (nanos > this.#max) this.#max = nanos;
+  }
+
+  #addPage(index: number): Float64Array {
+    this.#pages[index] = new Float64Array(STEPS);
+    return this.#pages[index];
   }
 
   /** Null where nothing was recorded. */

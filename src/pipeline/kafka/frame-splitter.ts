@@ -124,7 +124,7 @@ export class FrameSplitter implements FrameFacts {
   }
 
   #abandonFrame(length: number, cause: Reason): boolean {
-    const rest = this.#rest;
+    const rest = this.#rest();
     this.cut(cause);
     this.streamOffset += length;
     if (rest < length) return false;
@@ -133,7 +133,7 @@ export class FrameSplitter implements FrameFacts {
   }
 
   /** Bytes of the current frame that are still to come; -1 between frames, or if the size isn't known yet. */
-  get #rest(): number {
+  #rest(): number {
     if (this.#remaining > 0) return this.#remaining;
     return this.#headLength >= 4 ? 4 + int32(this.#head, 0) - this.#headLength : -1;
   }

@@ -93,7 +93,7 @@ export class RecordScan {
    */
   gap(length: number): boolean {
     if (length > this.bytesToSkip) {
-      if (!this.#isInField || length > this.bytesToSkip + this.#fieldLeft) return false;
+      if (!this.#isInField() || length > this.bytesToSkip + this.#fieldLeft()) return false;
       this.#loseField();
     }
     this.bytesToSkip -= length;
@@ -102,29 +102,29 @@ export class RecordScan {
 
   /** The frame ended, or was truncated: writes the final lengths into the copy. */
   finish(): void {
-    if (this.#isInField) this.#loseField();
+    if (this.#isInField()) this.#loseField();
     this.#writeInt32(0, this.#frameBytes - 4 - this.omittedBytes);
   }
 
-  get #isInField(): boolean {
+  #isInField(): boolean {
     return this.#part === Part.batchStart || this.#part === Part.batchHeader;
   }
 
   /** Offset in the frame of the next byte that is copied. */
-  get #offset(): number {
+  #offset(): number {
     return this.length + this.omittedBytes;
   }
 
-  get #fieldLeft(): number {
-    return this.#fieldEnd - this.#offset;
+  #fieldLeft(): number {
+    return this.#fieldEnd - this.#offset();
   }
 
-  get #step(): ScanStep {
+  #step(): ScanStep {
     return this.#spec.steps[this.#index] as ScanStep;
   }
 
   #partCopied(): void {
-    if (this.#part === Part.step) this.#stepCopied(this.#step);
+    if (this.#part === Part.step) this.#stepCopied(this.#step());
     else if (this.#part === Part.batchStart) this.#batchStarted();
     else {
       this.#omit(this.#batchAt + LOG_OVERHEAD + int32(this.bytes, this.#batchAt + LENGTH_OFFSET) - this.length);
@@ -152,11 +152,11 @@ export class RecordScan {
     const number = follows === ScanPayload.nextElement ? (this.#counts.pop() as number) - 1 : this.#number(numberBytes) - bias;
     if (follows === ScanPayload.nothing) this.#beginStep(next, 0);
     else if (number <= 0) this.#beginStep(follows === ScanPayload.elements ? jump : next, 0);
-    else if (number > this.#frameBytes - this.#offset) this.#want(Part.rest, this.#frameBytes);
+    else if (number > this.#frameBytes - this.#offset()) this.#want(Part.rest, this.#frameBytes);
     else if (follows === ScanPayload.content) this.#beginStep(next, number);
     else if (follows === ScanPayload.records) {
       this.#fieldAt = length;
-      this.#fieldEnd = this.#offset + number;
+      this.#fieldEnd = this.#offset() + number;
       this.#beginBatch();
     } else {
       this.#counts.push(number);
@@ -174,13 +174,13 @@ export class RecordScan {
 
   #beginBatch(): void {
     this.#batchAt = this.length;
-    this.#want(Part.batchStart, Math.min(this.#fieldLeft, MESSAGE_HEADER_BYTES - 1));
+    this.#want(Part.batchStart, Math.min(this.#fieldLeft(), MESSAGE_HEADER_BYTES - 1));
   }
 
   #batchStarted(): void {
     const { bytes } = this;
     const copied = this.length - this.#batchAt;
-    const left = this.#fieldLeft;
+    const left = this.#fieldLeft();
     const size = left === 0 ? 0 : int32(bytes, this.#batchAt + LENGTH_OFFSET);
     const isPartial = left === 0 || LOG_OVERHEAD + size - copied > left;
     if (isPartial || batchProblem(bytes[this.#batchAt + MAGIC_OFFSET] as number, size) !== null) this.#endField();
@@ -190,7 +190,7 @@ export class RecordScan {
   /** Marks the batch whose header is missing, to distinguish it from the partial batch that may legally end a Fetch response. */
   #loseField(): void {
     const lacking = Math.max(0, this.#batchAt + BATCH_START.length - this.length);
-    if (lacking <= this.#fieldLeft) {
+    if (lacking <= this.#fieldLeft()) {
       this.#copy(BATCH_START, 0, lacking);
       this.bytesToSkip += lacking;
       this.#writeInt32(this.#batchAt + LENGTH_OFFSET, MISSING_LENGTH);
@@ -200,8 +200,8 @@ export class RecordScan {
 
   /** Omits the rest of the records field, and overwrites its length in place. That works for a varint too, which may have padding bytes. */
   #endField(): void {
-    this.#omit(this.#fieldLeft);
-    const { numberBytes, bias } = this.#step;
+    this.#omit(this.#fieldLeft());
+    const { numberBytes, bias } = this.#step();
     let number = this.length - this.#fieldAt + bias;
     if (numberBytes !== VARINT) this.#writeInt32(this.#numberAt, number);
     else {

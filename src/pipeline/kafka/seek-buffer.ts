@@ -97,11 +97,11 @@ export class SeekBuffer {
 
   /** Resets the search position, so that another finder starts from the beginning. */
   searchAgain(): void {
-    this.marksTried = this.#isFrontCut ? 1 : 0;
+    this.marksTried = this.#isFrontCut() ? 1 : 0;
     this.scanned = this.start;
   }
 
-  get #isFrontCut(): boolean {
+  #isFrontCut(): boolean {
     return (this.marks[0]?.offset ?? this.start) < this.start;
   }
 
@@ -114,7 +114,7 @@ export class SeekBuffer {
     while (over < this.marks.length && (this.marks[over + 1]?.offset ?? this.end) <= this.start) over++;
     this.marks.splice(0, over);
     this.marksRuledOut = Math.max(0, this.marksRuledOut - over);
-    this.marksTried = Math.max(this.#isFrontCut ? 1 : 0, this.marksTried - over);
+    this.marksTried = Math.max(this.#isFrontCut() ? 1 : 0, this.marksTried - over);
     this.scanned = Math.max(this.scanned, this.start);
   }
 }

@@ -25,15 +25,15 @@ export class ChecksumTrust {
     this.#seen++;
     if (checksum === Checksum.right) this.#right++;
     else if (checksum === Checksum.wrong) this.#wrong++;
-    return checksum === Checksum.wrong && this.#areMostlyRight;
+    return checksum === Checksum.wrong && this.#areMostlyRight();
   }
 
   /** Returns whether the segment is damaged, without counting it as a sample. */
   isDamaged(segment: Segment): boolean {
-    return this.#areMostlyRight && segment.checksum() === Checksum.wrong;
+    return this.#areMostlyRight() && segment.checksum() === Checksum.wrong;
   }
 
-  get #areMostlyRight(): boolean {
+  #areMostlyRight(): boolean {
     return this.#right > 0 && this.#right >= this.#wrong;
   }
 }

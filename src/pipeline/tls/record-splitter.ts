@@ -74,7 +74,7 @@ export class RecordSplitter {
     let left = this.#bytesToSkip;
     if (this.#held > 0) {
       // If the record's header is complete, its length shows where the next record begins.
-      left = this.#held >= RECORD_HEADER_BYTES ? this.#recordBytes - this.#held : 0;
+      left = this.#held >= RECORD_HEADER_BYTES ? this.#recordBytes() - this.#held : 0;
       this.#sink.missing(this.#held, cause, position);
       this.#drop();
     }
@@ -96,7 +96,7 @@ export class RecordSplitter {
   }
 
   /** Total length of the buffered record. Its header must be complete. */
-  get #recordBytes(): number {
+  #recordBytes(): number {
     return RECORD_HEADER_BYTES + uint16(this.#buffer as Buffer, 3);
   }
 
@@ -113,9 +113,9 @@ export class RecordSplitter {
         return at;
       }
     }
-    const taken = Math.min(end - at, this.#recordBytes - this.#held);
+    const taken = Math.min(end - at, this.#recordBytes() - this.#held);
     if (taken > 0 && !this.#hold(bytes, at, at + taken, position)) return at + taken;
-    if (this.#held < this.#recordBytes) return end;
+    if (this.#held < this.#recordBytes()) return end;
     this.#sink.record((this.#buffer as Buffer).subarray(0, this.#held), this.#packets);
     this.#drop();
     return at + taken;

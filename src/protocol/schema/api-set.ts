@@ -2,15 +2,21 @@
 const TABLE_SIZE = 128;
 
 /**
- * A fixed set of API keys. Dozens of these are tested for each exchange, so `has` reads a table, which V8 inlines, instead of hashing
+ * A set of API keys, to which keys are only added. Dozens of these are tested for each exchange, so `has` reads a table, which V8 inlines, instead of hashing
  * (`npm run bench -- --only summary`).
  */
-class ApiSet extends Set<number> {
+export class ApiSet extends Set<number> {
   readonly #table = new Uint8Array(TABLE_SIZE);
 
-  constructor(keys: Iterable<number>) {
-    super(keys);
-    for (const key of this) this.#table[key] = 1;
+  constructor(keys: Iterable<number> = []) {
+    super();
+    for (const key of keys) this.add(key);
+  }
+
+  override add(key: number): this {
+    if (this.has(key)) return this;
+    this.#table[key] = 1;
+    return super.add(key);
   }
 
   override has(key: number): boolean {

@@ -71,7 +71,7 @@ export class Recovery implements Watcher {
   }
 
   retransmitted({ packet, payloadLength }: Segment): void {
-    this.#failed = this.#withLatestFailed;
+    this.#failed = this.#withLatestFailed();
     this.retransmissions++;
     this.#latest = { bytes: payloadLength, at: this.#tap.now };
     this.#noteLossSignal(packet);
@@ -97,7 +97,7 @@ export class Recovery implements Watcher {
     const { now } = this.#tap;
     if (now <= this.#settledAt) return false;
     this.#anyDeliveredAt = Math.min(this.#anyDeliveredAt, now);
-    if (bytes >= this.#lostBytes(this.#withLatestFailed.bytes)) this.#largeDeliveredAt = now;
+    if (bytes >= this.#lostBytes(this.#withLatestFailed().bytes)) this.#largeDeliveredAt = now;
     return this.#largeDeliveredAt !== NEVER;
   }
 
@@ -111,7 +111,7 @@ export class Recovery implements Watcher {
     this.#lastAt = this.#tap.now;
   }
 
-  get #withLatestFailed(): { bytes: number; at: number } {
+  #withLatestFailed(): { bytes: number; at: number } {
     return this.retransmissions === 0 ? this.#failed : { bytes: Math.min(this.#failed.bytes, this.#latest.bytes), at: this.#latest.at };
   }
 
@@ -156,7 +156,7 @@ export class Recovery implements Watcher {
   #evidence(isRecovered: boolean, endedAt: number): StallEvidence {
     const { retransmissions, since, holeAt } = this;
     const hasLatestFailed = retransmissions > 0 && !isRecovered && endedAt - this.#latest.at > this.#settledAt - since;
-    const failed = hasLatestFailed ? this.#withLatestFailed : this.#failed;
+    const failed = hasLatestFailed ? this.#withLatestFailed() : this.#failed;
     const failures = Math.max(0, hasLatestFailed ? retransmissions : retransmissions - 1);
     // The fault lasted at least until the last failed retransmission. Without one, the fault may have ended halfway through the wait, since
     // backoff doubles the timeout.

@@ -29,19 +29,19 @@ export class SegmentSizes {
 
   /** Caps all sizes, because the sender retransmits its data in segments of at most this size. */
   limitTo(bytes: number): void {
-    for (let at = 2; at < this.#end; at += STRIDE) this.#runs[at] = Math.min(this.#runs[at] as number, bytes);
+    for (let at = 2; at < this.#end(); at += STRIDE) this.#runs[at] = Math.min(this.#runs[at] as number, bytes);
   }
 
   /** The size of the segment with this byte; 0 if unknown. */
   sizeAt(seq: number): number {
-    for (let at = 0; at < this.#end; at += STRIDE) if (this.#overlap(at, seq, seqAdd(seq, 1)) > 0) return this.#runs[at + 2] as number;
+    for (let at = 0; at < this.#end(); at += STRIDE) if (this.#overlap(at, seq, seqAdd(seq, 1)) > 0) return this.#runs[at + 2] as number;
     return 0;
   }
 
   /** The largest segment in `[from, to)`; 0 if none is known. Of an offloaded segment, only the part within the range counts. */
   largestWithin(from: number, to: number): number {
     let largest = 0;
-    for (let at = 0; at < this.#end; at += STRIDE)
+    for (let at = 0; at < this.#end(); at += STRIDE)
       largest = Math.max(largest, Math.min(this.#overlap(at, from, to), this.#runs[at + 2] as number));
     return largest;
   }
@@ -49,14 +49,14 @@ export class SegmentSizes {
   /** The smallest segment that overlaps `[from, to)`; 0 if none is known. */
   smallestWithin(from: number, to: number): number {
     let smallest = 0;
-    for (let at = 0; at < this.#end; at += STRIDE) {
+    for (let at = 0; at < this.#end(); at += STRIDE) {
       const bytes = this.#runs[at + 2] as number;
       if (this.#overlap(at, from, to) > 0 && (smallest === 0 || bytes < smallest)) smallest = bytes;
     }
     return smallest;
   }
 
-  get #end(): number {
+  #end(): number {
     return Math.min(this.#count, MAX_RUNS) * STRIDE;
   }
 

@@ -44,7 +44,7 @@ export class Sender {
   #hasNumbers = false;
   #acked = 0;
   /** The time, TCP timestamp and IP ID of this endpoint's newest packet. */
-  #heardAt: number;
+  #heardAt = 0;
   #tsValue = 0;
   #ipId = 0;
   /** This endpoint sent a SYN, and none of its data has been acknowledged. */
@@ -119,7 +119,7 @@ export class Sender {
     const { ttl } = tap.details;
     if (sums.maxTtl === 0 || (ttl >= sums.minTtl && ttl <= sums.maxTtl)) return null;
     const isWaiting = peer.#acked !== peer.next;
-    const idleMillis = Math.max(this.#silentMillis, isWaiting ? peer.#idleMillis : 0);
+    const idleMillis = Math.max(this.#silentMillis(), isWaiting ? peer.#idleMillis : 0);
     const millis = isWaiting ? tap.now - peer.#waitSince : 0;
     const first = copyPosition(packet);
     return { kind: 'foreign-reset', first, last: first, millis, outcome: 'closed', idleMillis, ttls: [ttl, sums.maxTtl] };
@@ -139,7 +139,7 @@ export class Sender {
     return { kind: 'zero-window', first, last: copyPosition(reachesEnd ? end : last), millis, presumedMillis, outcome };
   }
 
-  get #silentMillis(): number {
+  #silentMillis(): number {
     return this.tap.now - Math.max(this.#heardAt, this.peer.#heardAt);
   }
 
@@ -168,9 +168,9 @@ export class Sender {
   #sent(segment: Segment, end: number, isSyn: boolean): void {
     const { seq, payloadLength, packet } = segment;
     const { tap, sums } = this;
-    if (this.#isAckMissing) this.#restartAt(this.next);
+    if (this.#isAckMissing()) this.#restartAt(this.next);
     if (this.#acked === this.next) {
-      this.#beginWait(packet, this.#silentMillis);
+      this.#beginWait(packet, this.#silentMillis());
       this.#sizes.clear();
     }
     if (seqGt(seq, this.next)) this.#unseen ??= { seq: this.next, bytes: seqDiff(seq, this.next), at: tap.now };
@@ -187,7 +187,7 @@ export class Sender {
   }
 
   /** The capture lacks an ACK if there has long been no retransmission or report of a hole, or if more was sent than any window allows. */
-  get #isAckMissing(): boolean {
+  #isAckMissing(): boolean {
     const unacknowledged = seqDiff(this.next, this.#acked);
     if (unacknowledged > MAX_WINDOW_BYTES) return true;
     return unacknowledged !== 0 && this.#recovery === null && this.tap.now - this.#waitSince > STALL_MILLIS;
@@ -210,18 +210,18 @@ export class Sender {
     };
     this.#recovery = new Recovery(start, this, this.tap);
     this.sums.watchers.add(this.#recovery);
-    this.#receiverWatchers.add(this.#recovery);
+    this.#receiverWatchers().add(this.#recovery);
     return this.#recovery;
   }
 
   #endRecovery(): void {
     if (this.#recovery === null) return;
     this.sums.watchers.delete(this.#recovery);
-    this.#receiverWatchers.delete(this.#recovery);
+    this.#receiverWatchers().delete(this.#recovery);
     this.#recovery = null;
   }
 
-  get #receiverWatchers(): Watchers {
+  #receiverWatchers(): Watchers {
     return this.view.path.hosts[this.peer.sums.sender];
   }
 

@@ -7,7 +7,8 @@ import { HeaderDetails } from '../../net/header-details.ts';
 export class Tap {
   readonly index: number;
   readonly startedAt: number;
-  now: number;
+  /** Without an initial number, V8 would allocate for each new value. */
+  now = 0;
   readonly details = new HeaderDetails();
 
   constructor(index: number, now: number) {

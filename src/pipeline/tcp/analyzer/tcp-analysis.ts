@@ -112,26 +112,26 @@ export class TcpAnalysis implements StallSink {
   }
 
   /** A refused connection never began, so it has no end. */
-  get #end(): ConnectionEnd | null {
+  #end(): ConnectionEnd | null {
     return this.#answer === 'refused' ? null : this.#lifetime.end;
   }
 
-  get #endedBy(): ConnectionFacts['endedBy'] {
-    const end = this.#end;
+  #endedBy(): ConnectionFacts['endedBy'] {
+    const end = this.#end();
     if (end === null) return null;
     if (this.#foreignResetAt !== null && isSamePacket(this.#foreignResetAt, end.at)) return 'network';
     return end.by === this.#lifetimeClient ? 'client' : 'server';
   }
 
-  get #stallsAtEnd(): TapStall[] {
-    const end = this.#end;
+  #stallsAtEnd(): TapStall[] {
+    const end = this.#end();
     return this.#closingStalls.filter(({ stall }) => end !== null && isSamePacket(stall.last, end.at));
   }
 
   /** The analyzer drops the lowest first. 0: served, and then closed, but not by the server. 1: being served. 2: may have failed. */
   get retentionPriority(): number {
-    if (this.#byServer.bytes === 0 || this.#endedBy === 'server' || this.#hasStalled) return 2;
-    return this.#endedBy === null ? 1 : 0;
+    if (this.#byServer.bytes === 0 || this.#endedBy() === 'server' || this.#hasStalled) return 2;
+    return this.#endedBy() === null ? 1 : 0;
   }
 
   /** Whether a SYN is a retransmission of this connection's SYN, before the client has sent data. */
@@ -141,7 +141,7 @@ export class TcpAnalysis implements StallSink {
 
   /** Whether the connection began just before `packet`. A host that translates addresses or sequence numbers forwards a packet at once. */
   isOpeningAt(packet: PacketPosition): boolean {
-    return this.#answer !== 'refused' && this.#endedBy === null && nanosBetween(this.#first, packet) < TIMEOUT_MILLIS * 1e6;
+    return this.#answer !== 'refused' && this.#endedBy() === null && nanosBetween(this.#first, packet) < TIMEOUT_MILLIS * 1e6;
   }
 
   segment(segment: Segment, direction: Direction): void {
@@ -197,7 +197,7 @@ export class TcpAnalysis implements StallSink {
     else this.#firstToAlert ??= side === CLIENT ? 'client' : 'server';
     if (side === SERVER) {
       const stall = this.serverWait.responded(this.path.listener, packet, tap.now);
-      if (stall !== null && this.#endedBy === null) this.stalled(stall, 'client', null);
+      if (stall !== null && this.#endedBy() === null) this.stalled(stall, 'client', null);
     } else if (bytes > 1) this.serverWait.requested(sent.next);
   }
 
@@ -235,10 +235,10 @@ export class TcpAnalysis implements StallSink {
     const foreign = resetSender?.foreignReset(segment);
     const unanswered = this.serverWait.stall(this.path.listener, 'closed', segment.packet, tap.now);
     if (!foreign && !unanswered) return;
-    const stalls = this.#stallsAtEnd;
+    const stalls = this.#stallsAtEnd();
     if (foreign) stalls.push({ stall: foreign, sender: side === CLIENT ? 'server' : 'client', tap, analysis: this });
     if (unanswered) stalls.push({ stall: unanswered, sender: 'client', tap: null, analysis: this });
-    if (foreign && this.#endedBy !== 'network') this.#foreignResetAt = foreign.last;
+    if (foreign && this.#endedBy() !== 'network') this.#foreignResetAt = foreign.last;
     this.#closingStalls = stalls;
   }
 
@@ -262,13 +262,13 @@ export class TcpAnalysis implements StallSink {
   /** The reassembler declared a gap of `bytes` from `seq` on. */
   gap(direction: Direction, seq: number, bytes: number): void {
     const isOfClient = direction === this.clientDirection;
-    const senders = this.#clientSenders.map((client) => (isOfClient ? client : client.peer));
+    const senders = this.#clientSenders().map((client) => (isOfClient ? client : client.peer));
     if (senders.some((sender) => sender.isUndelivered(seq))) this.#droppedBytes += bytes;
     else if (senders.length > 0 && senders.every((sender) => sender.isUnacknowledged(seq))) this.#doubtfulBytes += bytes;
   }
 
   /** In the order of their taps. */
-  get #clientSenders(): Sender[] {
+  #clientSenders(): Sender[] {
     return [...(this.#senders?.values() ?? [])].sort((one, other) => one.tap.index - other.tap.index);
   }
 
@@ -279,11 +279,11 @@ export class TcpAnalysis implements StallSink {
 
   /** The stalls that have not ended, or that ended only with the connection. */
   openStalls(): TapStall[] {
-    const clients = this.#clientSenders;
+    const clients = this.#clientSenders();
     const now = clients[0]?.tap.now ?? Number.NaN;
-    const unanswered = this.#endedBy === null ? this.serverWait.stall(this.path.listener, 'open', this.#last, now) : null;
+    const unanswered = this.#endedBy() === null ? this.serverWait.stall(this.path.listener, 'open', this.#last, now) : null;
     const stalls: TapStall[] = unanswered === null ? [] : [{ stall: unanswered, sender: 'client', tap: null, analysis: this }];
-    stalls.push(...this.#stallsAtEnd);
+    stalls.push(...this.#stallsAtEnd());
     for (const client of clients) {
       this.#addStall(stalls, client, this.#byServer);
       this.#addStall(stalls, client.peer, this.#byClient);
@@ -292,14 +292,15 @@ export class TcpAnalysis implements StallSink {
   }
 
   #addStall(stalls: TapStall[], sender: Sender, receiver: SentBytes): void {
-    const outcome: Stall['outcome'] = this.#endedBy === null ? 'open' : 'closed';
+    const outcome: Stall['outcome'] = this.#endedBy() === null ? 'open' : 'closed';
     const stall = sender.stall(outcome, this.#lifetime.isReset ? this.#last : null);
     if (stall === null) return;
     // The tap may see one direction only.
     const isOneWay = sender.peer.sums.maxTtl === 0;
     if (isOneWay && (receiver.isHeard || (stall.retransmissions ?? 0) < OUTAGE_RETRANSMISSIONS)) return;
     // Data that is sent after the close keeps no application waiting.
-    if (this.#end !== null && nanosBetween(this.#end.at, stall.first) >= 0) return;
+    const end = this.#end();
+    if (end !== null && nanosBetween(end.at, stall.first) >= 0) return;
     stalls.push({ stall, sender: sender.sums.sender, tap: sender.tap, analysis: this });
   }
 
@@ -322,7 +323,7 @@ export class TcpAnalysis implements StallSink {
 
   /** After {@link resume}, switches to the new entry's lifetime, unless the connection has already ended. */
   follow(lifetime: Lifetime): void {
-    if (this.#end !== null && lifetime !== this.#lifetime) return;
+    if (this.#end() !== null && lifetime !== this.#lifetime) return;
     this.#lifetime = lifetime;
     this.#lifetimeClient = this.clientDirection;
   }
@@ -344,9 +345,9 @@ export class TcpAnalysis implements StallSink {
       clientFirstBytes: this.#byClient.begins,
       serverFirstBytes: this.#byServer.begins,
       responses: this.serverWait.responses,
-      endedBy: this.#endedBy,
-      ended: this.#end?.at ?? null,
-      isReset: this.#end?.isReset ?? false,
+      endedBy: this.#endedBy(),
+      ended: this.#end()?.at ?? null,
+      isReset: this.#end()?.isReset ?? false,
       firstToAlert: this.#firstToAlert,
       hasBareSegment: this.#hasBareSegment,
       droppedBytes: this.#droppedBytes + (wasCut ? this.#doubtfulBytes : 0),

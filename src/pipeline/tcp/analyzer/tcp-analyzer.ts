@@ -190,7 +190,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
 
   facts(): ConnectionFacts[] {
     const outages = new Map<Path, StallCore[]>();
-    for (const { stall, analysis } of this.#allStalls) {
+    for (const { stall, analysis } of this.#allStalls()) {
       if (stall.kind !== 'unacknowledged') continue;
       if (!outages.has(analysis.path)) outages.set(analysis.path, []);
       outages.get(analysis.path)?.push(stall);
@@ -198,7 +198,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     return this.#analyses.map((analysis) => analysis.facts(outages.get(analysis.path) ?? []));
   }
 
-  get #allStalls(): TapStall[] {
+  #allStalls(): TapStall[] {
     return [...this.#stalls, ...this.#analyses.flatMap((analysis) => analysis.openStalls())];
   }
 
@@ -209,7 +209,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   }
 
   stalls(): Stall[] {
-    const all = this.#allStalls;
+    const all = this.#allStalls();
     // Of several taps, use the one before the fault, which sees the retransmissions.
     const keyOf = ({ analysis, sender, stall }: TapStall) => `${analysis.stream} ${sender} ${stall.kind}`;
     const byEvidence = all.toSorted((one, other) => (one.stall.retransmissions ?? 0) - (other.stall.retransmissions ?? 0));
