@@ -88,6 +88,8 @@ export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink
   readonly wantsDuplicates?: boolean;
   /** The connection is a proxy's leg to the broker. The observer gets its requests from the client's leg (`duplicateOf`) instead. */
   forwarded?(connection: KafkaConnection): void;
+  /** An ApiVersions exchange of such a leg. A proxy may offer its clients other versions than the broker supports. */
+  forwardedVersions?(exchange: DecodedExchange): void;
   /** Called with the first packet that has a time, before that packet is processed. `start` may be kept. */
   onFirstPacket?(start: PacketPosition): void;
   /**

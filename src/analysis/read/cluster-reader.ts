@@ -13,6 +13,7 @@ import { apiSet } from '../../protocol/schema/api-set.ts';
 import { elapsed } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { QUICK_MILLIS, type Scope } from '../scope/scope.ts';
+import { offers } from './bootstraps.ts';
 import { Hooks } from './hooks.ts';
 import { logins } from './logins.ts';
 import { type CountReaders, Matcher } from './matcher.ts';
@@ -117,6 +118,13 @@ export class ClusterReader implements TrafficObserver {
 
   forwarded({ stream }: KafkaConnection): void {
     this.#cluster.network.forwarded.set(stream, true);
+  }
+
+  forwardedVersions(decoded: DecodedExchange): void {
+    const { connection, clientId, apiKey, request, response } = decoded.exchange;
+    const session = this.#sessions.of(connection);
+    const origin = session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first);
+    if (this.#readers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, session), this.#cluster);
   }
 
   gap(connection: KafkaConnection): void {
