@@ -1,4 +1,6 @@
 import { many } from '../base/text/quantities.ts';
+import { accessMessage, quotaEntityMessage } from '../contract/access-words.ts';
+import { messageText } from '../contract/message.ts';
 import { type Bodies, viewOf } from '../protocol/decode/views.ts';
 import { ANY_PRINCIPAL, WILDCARD } from '../protocol/schema/acls.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternTypes, TOPIC } from '../protocol/schema/enums.ts';
@@ -12,11 +14,6 @@ type Grant = Pick<Bodies['CreateAclsRequest']['creations'][number], 'operation' 
   host: string | null;
 };
 
-const QUOTA_KINDS = new Map<string, 'user' | 'client' | 'host'>([
-  ['user', 'user'],
-  ['client-id', 'client'],
-  ['ip', 'host'],
-]);
 /** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED` */
 const MATCH_ANY = 2;
 
@@ -104,23 +101,22 @@ function aclText(
   say: NameFormatter,
   isFilter = false,
 ): string {
-  const specific = (names: ReadonlyMap<number, string>, code: number) => names.get(code) !== 'ANY' && codeName(names, code);
-  const typeName = specific(aclResourceTypes, type) || 'RESOURCE';
-  const patternName = patternTypes.get(pattern ?? 0);
-  const anyResource = `any ${typeName.toLowerCase().replace('_', ' ')}`;
+  const [typeName, permission] = [codeName(aclResourceTypes, type), codeName(aclPermissionTypes, permissionType)];
+  const isPrefixed = patternTypes.get(pattern ?? 0) === 'PREFIXED';
   // In a filter, a wildcard matches only the ACLs that have that wildcard, so it is shown as it is.
-  const isAnyName = name === null || (!isFilter && name === WILDCARD && patternName !== 'PREFIXED');
-  const isAnyPrincipal = principal === null || (!isFilter && principal === ANY_PRINCIPAL);
-  return joined(
-    ' ',
-    specific(aclPermissionTypes, permissionType),
-    isAnyPrincipal ? 'any principal' : say.value('principal', principal),
-    specific(aclOperations, operation),
-    'on',
-    patternName === 'PREFIXED' && 'prefixed',
-    isAnyName ? anyResource : say.entity({ typeName, name }),
-    host && host !== WILDCARD && `from ${say.value('host', host)}`,
+  const access = accessMessage({
+    resourceTypeName: typeName,
+    resourceName: !isFilter && name === WILDCARD && !isPrefixed ? null : name,
+    patternTypeName: isPrefixed ? 'PREFIXED' : 'LITERAL',
+    principal: !isFilter && principal === ANY_PRINCIPAL ? null : principal,
+    address: host && host !== WILDCARD ? host : null,
+    operationName: codeName(aclOperations, operation),
+    permissionTypeName: permission,
+  });
+  const text = messageText(access, ({ kind, value }) =>
+    kind === 'resource' ? say.name({ typeName, name: value }) : say.value(kind, value),
   );
+  return joined(' ', permission !== 'ANY' && permission, text);
 }
 
 function quotaText(
@@ -128,10 +124,10 @@ function quotaText(
   values: readonly { key: string; value: number; remove?: boolean }[],
   say: NameFormatter,
 ): string {
-  const who = listed(entity, ({ entityType, entityName }) => entityText(entityType, entityName, say));
+  const who = listed(entity, ({ entityType, entityName }) => entityText(entityType, entityName, say), ' with ');
   return `${who}: ${listed(values, ({ key, value, remove }) => (remove ? `remove ${term(key)}` : `${term(key)}=${value}`))}`;
 }
 
 function entityText(type: string, name: string | null, say: NameFormatter): string {
-  return name === null ? `default ${term(type)}` : `${term(type)} ${say.value(QUOTA_KINDS.get(type) ?? 'text', name)}`;
+  return messageText(quotaEntityMessage([{ type: term(type), name }]), ({ kind, value }) => say.value(kind, value));
 }

@@ -1,7 +1,8 @@
 import { indexed } from '../../base/collections.ts';
 import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
+import { aclMembers } from '../../contract/access-words.ts';
 import { isoTime } from '../../contract/time.ts';
-import { type Acl, ANY_PRINCIPAL, isForAnyResource, WILDCARD } from '../../protocol/schema/acls.ts';
+import { type Acl, isForAnyResource } from '../../protocol/schema/acls.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { Quota, QuotaTarget } from '../../protocol/schema/quotas.ts';
@@ -76,15 +77,7 @@ function aclRow(step: Step<Acl, Acl>, options: ConfigOptions): AclChangeRow {
   return {
     type: 'aclChange',
     op: entry === null ? 'DELETE' : 'CREATE',
-    acl: {
-      resourceTypeName: acl.typeName,
-      resourceName: isForAnyResource(acl) ? null : acl.name,
-      patternTypeName: acl.isPrefixed ? 'PREFIXED' : 'LITERAL',
-      principal: acl.principal === ANY_PRINCIPAL ? null : acl.principal,
-      address: acl.host === WILDCARD ? null : acl.host,
-      operationName: acl.operation,
-      permissionTypeName: acl.permission,
-    },
+    acl: aclMembers(acl),
     ...changeMembers(step, entry !== null && before !== null, options),
   };
 }

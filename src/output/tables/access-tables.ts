@@ -1,6 +1,7 @@
 import { nonBreaking } from '../../base/text/no-break.ts';
 import type { AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
-import { quotaKeys } from '../../protocol/schema/quotas.ts';
+import { accessMessage, quotaEntityMessage, quotaValueMessage } from '../../contract/access-words.ts';
+import { type Message, messageText } from '../../contract/message.ts';
 import type { Cells } from './cells.ts';
 import { actorText } from './row-words.ts';
 import type { Table } from './table.ts';
@@ -25,24 +26,17 @@ export function accessTable(rows: readonly AccessChangeRow[], cells: Cells): Tab
   };
 }
 
-function aclText({ op, acl }: AclChangeRow): string {
-  const { permissionTypeName, principal, operationName, address } = acl;
-  const grant = `${permissionTypeName} ${principal ?? 'any principal'} ${operationName} on ${patternText(acl)}`;
-  return `${op === 'CREATE' ? 'created' : 'deleted'} the ACL ${grant}${address === null ? '' : ` from ${address}`}`;
-}
+/** A table shows names without quotes. */
+const unquoted = (words: Message) => messageText(words, ({ value }) => value);
 
-function patternText({ resourceTypeName, resourceName, patternTypeName }: AclChangeRow['acl']): string {
-  const type = resourceTypeName.toLowerCase().replace('_', ' ');
-  if (type === 'cluster') return 'the cluster';
-  if (resourceName === null) return `any ${type}`;
-  return `${patternTypeName === 'PREFIXED' ? 'prefixed ' : ''}${type} ${resourceName}`;
+function aclText({ op, acl }: AclChangeRow): string {
+  return `${op === 'CREATE' ? 'created' : 'deleted'} the ACL ${acl.permissionTypeName} ${unquoted(accessMessage(acl))}`;
 }
 
 function quotaText({ entity, key, from, to }: QuotaChangeRow): string {
   const names = Object.entries({ user: entity.user, 'client-id': entity.clientId, ip: entity.address });
-  const who = names.flatMap(([type, name]) => (name === undefined ? [] : name === null ? `the default ${type}` : `${type} ${name}`));
-  const quota = `${key} of ${who.join(' with ')}`;
-  const amount = ({ value }: QuotaValue) => `${value} ${quotaKeys.get(key)?.unit ?? ''}`.trimEnd();
+  const quota = `${key} of ${unquoted(quotaEntityMessage(names.flatMap(([type, name]) => (name === undefined ? [] : { type, name }))))}`;
+  const amount = ({ value }: QuotaValue) => unquoted(quotaValueMessage({ key, value: `${value}` }));
   if (!to.isSet) return `removed ${quota}${from.isSet ? `, which was ${amount(from)}` : ''}`;
   if (from.isSet && from.value !== to.value) return `changed ${quota} from ${from.value} to ${amount(to)}`;
   return `set ${quota} to ${amount(to)}${from.isSet === false ? '; it was not set before' : ''}`;

@@ -1,4 +1,6 @@
+import { aclResourceMessage, grantMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
+import { plainName } from '../../../contract/resource-text.ts';
 import {
   type Access,
   type Acl,
@@ -12,14 +14,15 @@ import {
 } from '../../../protocol/schema/acls.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
-import { aclResourceMessage } from './acl-names.ts';
+
+export { grantMessage };
 
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & { readonly failure: Failure; readonly access: Access };
@@ -95,16 +98,8 @@ function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, o
   }
 }
 
-/** `allows "User:ann" WRITE on topic "orders"`, `denies any principal all operations on any topic from host 10.0.0.9` */
-export function grantMessage(acl: Acl): Message {
-  const who = acl.principal === ANY_PRINCIPAL ? message`any principal` : say.principal(acl.principal);
-  const operation = plain(acl.operation === 'ALL' ? 'all operations' : acl.operation);
-  const from = acl.host === WILDCARD ? '' : message` from host ${say.host(acl.host)}`;
-  return message`${acl.permission === 'DENY' ? 'denies' : 'allows'} ${who} ${operation} on ${patternMessage(acl)}${from}`;
-}
-
-/** `topic "orders"`, `topic "ord" (a prefix)`, `any topic` */
-export function patternMessage(acl: Acl): Message {
-  if (isForAnyResource(acl) && acl.typeName !== 'CLUSTER') return plain(`any ${acl.typeName.toLowerCase().replace('_', ' ')}`);
-  return message`${aclResourceMessage(acl)}${acl.isPrefixed ? ' (a prefix)' : ''}`;
+/** `WRITE on topic "orders"`; `WRITE on its topic` if the name isn't known. */
+export function aclMessage(acl: MissingAcl): Message {
+  const resource = acl.name === null ? plain(`its ${plainName(acl.typeName)}`) : aclResourceMessage(acl);
+  return message`${plain(acl.operation)} on ${resource}`;
 }

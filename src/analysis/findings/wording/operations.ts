@@ -1,4 +1,12 @@
 import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import {
+  aclMembers,
+  grantMessage,
+  patternMessage,
+  quotaEntityMessage,
+  quotaMessage,
+  quotaValueMessage,
+} from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -10,9 +18,8 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
 import * as say from '../say.ts';
-import { grantMessage, patternMessage } from './acl-sentences.ts';
 import { untilEndSentence } from './config-outcomes.ts';
-import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
+import { namesInQuotas } from './quota-sentences.ts';
 import { resourcesOf } from './resources.ts';
 
 /** At most this many different actions of one client and API get a sentence of their own. */
@@ -147,7 +154,7 @@ function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; reado
     case 'acl-created':
     case 'acl-deleted': {
       const [verb, article] = action.kind === 'acl-created' ? (['created', 'an'] as const) : (['deleted', 'the'] as const);
-      const where = count === 1 ? patternMessage(action.acl) : brief;
+      const where = count === 1 ? patternMessage(aclMembers(action.acl)) : brief;
       const what = alike.length === 1 ? message`an ACL on ${where} was` : message`ACLs on ${where} were`;
       return phrases(message`${what} ${verb}`, message`${verb} ${article} ACL that ${grantMessage(action.acl)}`);
     }

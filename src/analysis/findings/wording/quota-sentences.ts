@@ -1,5 +1,6 @@
+import { quotaEntityMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
-import { type Quota, type QuotaClient, type QuotaEntity, quotaKeys, quotaKeysOf } from '../../../protocol/schema/quotas.ts';
+import { type Quota, type QuotaClient, type QuotaEntity, quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
@@ -7,6 +8,8 @@ import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from 
 import type { Cluster } from '../../model/cluster.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
+
+export { quotaMessage, quotaValueMessage };
 
 /**
  * Sentences on the quota that applied to a throttled client, or else on the closest one, and the `quotas` that they name. No sentences if
@@ -66,27 +69,6 @@ function entityMismatch({ type, name }: QuotaEntity[number], { user, clientId }:
   if (type !== 'client-id') return [message`it is for neither a user nor a client id`];
   if (!clientId) return [message`the client has no client id`];
   return name === null || name === clientId ? [] : [message`the client's id is ${say.clientId(clientId)}`];
-}
-
-/** `the quota producer_byte_rate of user "ann"` */
-export function quotaMessage({ entity, key }: Pick<Quota, 'entity' | 'key'>): Message {
-  return message`the quota ${plain(key)} of ${quotaEntityMessage(entity)}`;
-}
-
-/** `1024 bytes per second` */
-export function quotaValueMessage({ key, value }: Pick<Quota, 'key' | 'value'>): Message {
-  const unit = quotaKeys.get(key)?.unit;
-  return say.joined(' ', typed('value', `${value}`, `${value}`), unit !== undefined && plain(unit));
-}
-
-/** `user "ann" with the default client-id` */
-export function quotaEntityMessage(entity: QuotaEntity): Message {
-  const parts = entity.map(({ type, name }) =>
-    name === null
-      ? message`the default ${plain(type)}`
-      : message`${plain(type)} ${typed(type === 'user' ? 'user' : type === 'ip' ? 'host' : 'client', name)}`,
-  );
-  return say.joined(' with ', ...parts);
 }
 
 /** The client ids or IP addresses that the entities of these quotas name. */

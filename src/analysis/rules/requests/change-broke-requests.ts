@@ -1,4 +1,5 @@
 import { indexed } from '../../../base/collections.ts';
+import { aclResourceMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -6,7 +7,6 @@ import { namedResource, resourceAt } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { aclResourceMessage } from '../../findings/wording/acl-names.ts';
 import { changeMessage, verbOf } from '../../findings/wording/config-changes.ts';
 import { endSentences, laterAuthors, outcomeSentences } from '../../findings/wording/config-outcomes.ts';
 import {
@@ -16,7 +16,7 @@ import {
   operationTitle,
   resourceOfOperation,
 } from '../../findings/wording/operations.ts';
-import { namesInQuotas, quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
+import { namesInQuotas } from '../../findings/wording/quota-sentences.ts';
 import { resourcesOf } from '../../findings/wording/resources.ts';
 import { areRestored } from '../../inference/configs/outcomes.ts';
 import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
