@@ -4,7 +4,7 @@ import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
 import { quotaKeys } from '../../../src/protocol/schema/quotas.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { aclChange, connectionFrom, exchange, OK, quota } from '../cluster-lab.ts';
+import { aclChange, connectionFrom, createTopic, exchange, OK, quota } from '../cluster-lab.ts';
 import { captureOf, describe, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
@@ -18,6 +18,25 @@ const throttled = connectionFrom('shop', [{ ...write(3), response: { ...write(3)
 const refused = connectionFrom('shop', [write(3, DENIED)]);
 const stopped = connectionFrom('shop', [write(1), write(3, DENIED)]);
 const listed = (fields: EncodableStruct, at = 0) => aclChange(at, 'DescribeAcls', fields);
+
+/** The same client on a connection that is older than the capture, at a listener that nobody uses without a login. */
+const withUnseenLogin = (connection: ScriptedConnection): ScriptedConnection => ({
+  ...connection,
+  handshake: false,
+  server: '10.0.0.1:9093',
+});
+const BOB = { principal: 'User:bob' };
+const [CREATE_ON_CLUSTER, CREATE_ON_TOPIC] = [{ resourceType: 4, resourceName: 'kafka-cluster', operation: 5 }, { operation: 5 }];
+const deployer = connectionFrom('shop', [createTopic(1), createTopic(3, {}, DENIED)]);
+const producerId = connectionFrom('shop', [
+  exchange(
+    3,
+    'InitProducerId',
+    1,
+    { transactionalId: null, transactionTimeoutMs: 1 },
+    { errorCode: 31, producerId: -1, producerEpoch: -1 },
+  ),
+]);
 
 /** A DescribeClientQuotas with one quota. It asks for all of them, or only for those of this type. */
 function listedQuota(at: number, entityType: string, entityName: string | null, value: number, isAll = true): ScriptedExchange {
@@ -98,6 +117,84 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
     'a DENY changes nothing for a client without an ALLOW',
     [ops(listed({ principal: 'User:bob' }), aclChange(2, 'CreateAcls', DENY)), refused],
     /An ACL denies/,
+    false,
+  ],
+  [
+    'a DENY may apply to an unseen login',
+    [ops(listed({ ...DENY, ...BOB })), withUnseenLogin(refused)],
+    /was denied .* its user is unknown\. An ACL denies "User:bob" WRITE on topic "orders", which applies if the client is that user\.$/,
+    false,
+  ],
+  [
+    'a DENY of another operation does not apply to an unseen login',
+    [ops(listed({ ...DENY, ...BOB, operation: 3 })), withUnseenLogin(refused)],
+    /lacks an ACL for WRITE on topic "orders"\.$/,
+    false,
+  ],
+  [
+    'a DENY for another user does not apply to a known login',
+    [ops(listed({ ...DENY, ...BOB })), refused],
+    /lacks an ACL for WRITE on topic "orders"\.$/,
+    false,
+  ],
+  [
+    'an ALLOW may be for an unseen login',
+    [ops(listed(BOB)), withUnseenLogin(refused)],
+    /its user is unknown\. ACLs allow this to "User:bob", so/,
+    false,
+  ],
+  [
+    "a user's quota may apply to an unseen login",
+    [ops(listedQuota(0, 'user', 'bob', 1024)), withUnseenLogin(throttled)],
+    /its user is unknown\. The quota producer_byte_rate of user "bob" is 1024 bytes per second, and applies if the client is that user\.$/,
+    false,
+  ],
+  [
+    'the login does not matter if no user has a quota',
+    [ops(listedQuota(0, 'client-id', null, 1024)), withUnseenLogin(throttled)],
+    /applies to the client, and is 1024 bytes per second\.$/,
+    false,
+  ],
+  [
+    'the login may matter if the quotas of users are not listed',
+    [ops(listedQuota(0, 'client-id', null, 1024, false)), withUnseenLogin(throttled)],
+    /only some of the quotas/,
+    false,
+  ],
+  [
+    'CREATE on the cluster is revoked',
+    [ops(aclChange(2, 'DeleteAcls', CREATE_ON_CLUSTER)), deployer],
+    /CREATE on the cluster\. Then CreateTopics/,
+    true,
+  ],
+  [
+    'CREATE on the cluster is revoked from a client with an unseen login',
+    [ops(aclChange(2, 'DeleteAcls', { ...CREATE_ON_CLUSTER, ...BOB })), withUnseenLogin(deployer)],
+    /CREATE on the cluster\. Then CreateTopics/,
+    true,
+  ],
+  [
+    'CREATE on the cluster is revoked while CREATE on the topic remains',
+    [ops(aclChange(0, 'CreateAcls', CREATE_ON_TOPIC), aclChange(2, 'DeleteAcls', CREATE_ON_CLUSTER)), deployer],
+    /An ACL allows/,
+    false,
+  ],
+  [
+    'ALTER on the cluster does not permit CreateTopics',
+    [ops(aclChange(2, 'DeleteAcls', { ...CREATE_ON_CLUSTER, operation: 7 })), deployer],
+    /lacks an ACL for CREATE/,
+    false,
+  ],
+  [
+    "a producer's only WRITE is revoked",
+    [ops(aclChange(2, 'DeleteAcls')), producerId],
+    /WRITE on topic "orders"\. Then InitProducerId/,
+    true,
+  ],
+  [
+    'a producer keeps WRITE on another topic',
+    [ops(aclChange(0, 'CreateAcls', { resourceName: 'other' }), aclChange(2, 'DeleteAcls')), producerId],
+    /^right-missing/,
     false,
   ],
   [

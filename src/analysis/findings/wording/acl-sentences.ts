@@ -25,21 +25,45 @@ import * as say from '../say.ts';
 export { grantMessage };
 
 /** A refused request, and what the ACLs that the capture shows say about it. */
-export type Refusal = AclDecision & { readonly failure: Failure; readonly access: Access };
+export type Refusal = AclDecision & {
+  readonly failure: Failure;
+  readonly access: Access;
+  /** If the client's login is not in the capture: the ACLs that would match if it were their principal. */
+  readonly ofOneUser: readonly Acl[];
+};
+
+export const UNKNOWN_USER = plain("the client's login is not in the capture, so its user is unknown");
 
 /** Null where the resource's name isn't known. */
 export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
   const access = refusedAccess(cluster, failure);
   if (access === null || (access.typeName === 'TOPIC' && failure.isForUnnamedTopic)) return null;
   const { server, first } = failure.origin;
-  return { ...authorize(accessControlAt(cluster, server).aclsOn(access, { at: first }), access), failure, access };
+  const acls = accessControlAt(cluster, server).aclsOn(access, { at: first });
+  const ofOneUser = access.principal === null ? acls.filter((acl) => mismatchesOf(acl, access).join() === 'principal') : [];
+  return { ...authorize(acls, access), failure, access, ofOneUser };
+}
+
+/** The DENY ACLs that may have decided, if the client's user is unknown. */
+export function possibleDenials({ ofOneUser }: Refusal): Acl[] {
+  return ofOneUser.filter(({ permission }) => permission === 'DENY');
 }
 
 /** The `acl` that decided the request, or else the closest one, with sentences on why. No sentences if the capture shows no ACLs. */
 export function explainRefusal(cluster: Cluster, refusal: Refusal): { readonly sentences: Sentences; readonly acl?: Acl | undefined } {
   const { outcome, acl } = refusal;
-  if (acl === undefined) return explainNoMatch(cluster, refusal);
   if (outcome === 'denied') return { acl, sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`] };
+  const [denial, ...others] = possibleDenials(refusal);
+  if (denial !== undefined) {
+    const also = others.filter(({ principal }) => principal !== denial.principal).map(({ principal }) => say.principal(principal));
+    const sentences = [
+      UNKNOWN_USER,
+      message`an ACL ${grantMessage(denial)}, which applies if the client is that user`,
+      also.length > 0 && message`the same is denied to ${say.listed(also)}`,
+    ];
+    return { acl: denial, sentences };
+  }
+  if (acl === undefined) return explainNoMatch(cluster, refusal);
   return { acl, sentences: [message`an ACL ${grantMessage(acl)}`, whyAllowFailed(cluster, refusal, acl)] };
 }
 
@@ -57,9 +81,15 @@ function whyAllowFailed(cluster: Cluster, { failure: { origin, latest }, access 
     : message`the capture shows only some of the ACLs, so a DENY may override it`;
 }
 
-function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access }: Refusal) {
+function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access, ofOneUser }: Refusal) {
   const { acls } = accessControlAt(cluster, origin.server);
   if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
+  const isComplete = showsAllAclsOn(cluster, origin.server, access);
+  const caveat = !isComplete && message`the capture shows only some of the ACLs`;
+  if (ofOneUser.length > 0) {
+    const users = say.listed(ofOneUser.map(({ principal }) => say.principal(principal)));
+    return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}, so the client is probably another user`, caveat] };
+  }
   const allows = acls.entriesAt({ at: origin.first }).filter(({ permission }) => permission === 'ALLOW');
   const acl = nearestBy(allows, (each) => ({
     mismatches: mismatchesOf(each, access).length,
@@ -68,14 +98,13 @@ function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access
       [each.principal === ANY_PRINCIPAL ? null : each.principal, access.principal],
     ],
   }));
-  const isComplete = showsAllAclsOn(cluster, origin.server, access);
   return {
     acl,
     sentences: [
       isComplete && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
       acl && message`the nearest ACL ${grantMessage(acl)}`,
       acl && message`it does not match, because ${say.listed(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
-      !isComplete && message`the capture shows only some of the ACLs`,
+      caveat,
     ],
   };
 }

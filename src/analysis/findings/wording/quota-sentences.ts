@@ -1,13 +1,22 @@
+import { unique } from '../../../base/collections.ts';
 import { quotaEntityMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { type Quota, type QuotaClient, type QuotaEntity, quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
-import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from '../../inference/requests/quota-decisions.ts';
+import {
+  quotaClientOf,
+  quotasFor,
+  quotasOfPossibleUsers,
+  sentFarLessThan,
+  showsAllQuotasBefore,
+  userOfQuota,
+} from '../../inference/requests/quota-decisions.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
+import { UNKNOWN_USER } from './acl-sentences.ts';
 
 export { quotaMessage, quotaValueMessage };
 
@@ -21,6 +30,8 @@ export function explainThrottle(cluster: Cluster, failure: Failure): { readonly 
   const [[quota, overridden] = [], [alternative] = []] = keys
     .map((key) => quotasFor(cluster, origin, key))
     .filter(({ length }) => length > 0);
+  const possible = quotasOfPossibleUsers(cluster, origin);
+  if (possible.length > 0) return explainUnknownUser(cluster, failure, possible, quota);
   if (quota === undefined) return explainNoQuota(cluster, failure, keys);
   const isCertain = showsAllQuotasBefore(cluster, origin, quota.key, quota);
   return {
@@ -34,6 +45,23 @@ export function explainThrottle(cluster: Cluster, failure: Failure): { readonly 
       !isCertain && message`the capture shows only some of the quotas, so one that it does not show may take precedence`,
     ],
     quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
+  };
+}
+
+/** `possible` are the quotas of the users that the client may be. They take precedence over `fallback`, which applies to other users. */
+function explainUnknownUser(cluster: Cluster, { origin }: Failure, possible: readonly Quota[], fallback: Quota | undefined) {
+  const first = possible[0] as Quota;
+  const others = unique(possible, userOfQuota).slice(1);
+  return {
+    sentences: [
+      UNKNOWN_USER,
+      message`${quotaMessage(first)} is ${quotaValueMessage(first)}, and applies if the client is that user`,
+      others.length > 0 &&
+        message`there are also quotas for ${say.plural(others.length, 'user')} ${say.listed(others.map((name) => typed('user', name ?? '')))}`,
+      fallback && message`for a user without such a quota, ${quotaMessage(fallback)} applies, which is ${quotaValueMessage(fallback)}`,
+      !showsAllQuotasBefore(cluster, origin, (fallback ?? first).key, fallback) && message`the capture shows only some of the quotas`,
+    ],
+    quotas: fallback ? [first, fallback] : [first],
   };
 }
 

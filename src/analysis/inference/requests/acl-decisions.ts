@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../protocol/schema/acls.ts';
-import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
+import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
+import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
@@ -49,6 +50,24 @@ export function refusedAccess(cluster: Cluster, failure: Failure): Access | null
   return { ...needed, name: needed.name, principal: principalOf(cluster, failure.origin), host: failure.origin.client.host };
 }
 
+/** Whether a failure is that of an idempotent producer which may write to no topic. */
+export function needsAnyTopic({ origin, code }: Failure): boolean {
+  return origin.apiKey === INIT_PRODUCER_ID && code === CLUSTER_AUTHORIZATION_FAILED;
+}
+
+/**
+ * Other accesses that would each have permitted a refused request. CREATE on the cluster permits creating any topic
+ * (`ControllerApis.handleCreateTopics`). A producer id needs IDEMPOTENT_WRITE on the cluster, or WRITE on any topic (KIP-679); the topics
+ * are taken from `acls`.
+ */
+function alternativeAccesses(cluster: Cluster, failure: Failure, acls: readonly Acl[]): Access[] {
+  const sender = { principal: principalOf(cluster, failure.origin), host: failure.origin.client.host };
+  const onCluster = (operation: string) => ({ typeName: 'CLUSTER', name: 'kafka-cluster', operation, ...sender });
+  if (!needsAnyTopic(failure)) return missingAcl(cluster, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
+  const topics = acls.filter(({ typeName }) => typeName === 'TOPIC');
+  return [onCluster('IDEMPOTENT_WRITE'), ...topics.map(({ typeName, name }) => ({ typeName, name, operation: 'WRITE', ...sender }))];
+}
+
 /** Whether the capture has all ACLs that cover a resource, because a listing included them all and no change was dropped. */
 export function showsAllAclsOn(cluster: Cluster, server: Server, resource: Access): boolean {
   return (
@@ -60,9 +79,13 @@ export function showsAllAclsOn(cluster: Cluster, server: Server, resource: Acces
 /** How an ACL change caused a failure. Null unless the request would have been allowed before the change, and is refused after it. */
 export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Acl }>, failure: Failure): AclEffect | null {
   const { acl, kind, origin } = change;
-  const refused = refusedAccess(cluster, failure);
-  if (refused === null || !coversResource(acl, refused)) return null;
   const control = accessControlAt(cluster, origin.server);
+  const own = refusedAccess(cluster, failure);
+  // A DENY or a first ACL blocks only the resource that it covers, but a deleted ALLOW may have been any of those that permit the request.
+  const refused = [own ?? [], kind === 'acl-deleted' ? alternativeAccesses(cluster, failure, [acl]) : []]
+    .flat()
+    .find((each) => coversResource(acl, each));
+  if (refused === undefined) return null;
   const outcomeOf = (access: Access, at: PacketPosition, isBefore = false) =>
     authorize(control.aclsOn(access, { at, isBefore }), access).outcome;
   const isComplete = showsAllAclsOn(cluster, origin.server, refused);
@@ -71,8 +94,11 @@ export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Ac
   // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
   const access = isRestriction && refused.principal === null && workedBefore() ? { ...refused, principal: acl.principal } : refused;
   const before = outcomeOf(access, origin.first, true);
-  if (before === 'denied' || [origin.first, failure.origin.first].some((at) => outcomeOf(access, at) === 'allowed')) return null;
+  const isAllowed = (each: Access) =>
+    [origin.first, failure.origin.first].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
+  if (before === 'denied' || isAllowed(access)) return null;
   if (isRestriction && mismatchesOf(acl, access).length === 0) {
+    if ([own ?? [], alternativeAccesses(cluster, failure, control.acls.targets)].flat().some(isAllowed)) return null;
     if (kind === 'acl-deleted') return 'revoked';
     return before === 'unmatched' && isComplete && !workedBefore() ? null : 'denied';
   }

@@ -14,7 +14,7 @@ import { type ConfigChange, mayHaveEffect } from '../../model/configs/facts.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { aclEffect } from './acl-decisions.ts';
+import { aclEffect, needsAnyTopic } from './acl-decisions.ts';
 import { flowsBefore } from './earlier-use.ts';
 import { adjacentOperations } from './operations.ts';
 import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
@@ -98,8 +98,15 @@ export const causingChanges = derived((cluster) => {
   return found;
 });
 
+const allSuspects = derived(suspectsOf);
+const aclSuspects = derived((cluster) =>
+  allSuspects(cluster)
+    .filter(({ change }) => 'acl' in change)
+    .slice(-MAX_SUSPECTS),
+);
+
 /** The candidate changes by topic name. The key is null for changes that are not limited to one topic. */
-const suspectsByTopic = derived((cluster) => indexed(suspectsOf(cluster), ({ change }) => topicOfChange(change)));
+const suspectsByTopic = derived((cluster) => indexed(allSuspects(cluster), ({ change }) => topicOfChange(change)));
 
 /** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
 const suspectsWithUnknownIds = derived((cluster) =>
@@ -116,7 +123,9 @@ const suspectsWithUnknownIds = derived((cluster) =>
  */
 function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingChange[] {
   const topics = new Set([null, onset.topic?.name ?? null]);
-  const suspects = [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+  const suspects = needsAnyTopic(onset)
+    ? aclSuspects(cluster)
+    : [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
   const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
   const likely = suspects
     .concat(onset.isForUnnamedTopic ? suspectsWithUnknownIds(cluster) : [])

@@ -9,9 +9,16 @@ import { flowsByClient } from '../../entities/topics.ts';
 import { isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
+import { isAccepted, isCreation } from '../../model/configs/causes.ts';
 import { secondsOf } from '../../model/series.ts';
 
 const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
+const creationsByClient = derived(({ configs }) =>
+  indexed(
+    configs.writes().filter((write) => isCreation(write) && isAccepted(write)),
+    ({ client }) => client,
+  ),
+);
 
 /** The flows that the sender of a request had started in the same cluster before the given time. */
 export function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
@@ -24,6 +31,10 @@ export function hadAccess(cluster: Cluster, requester: Origin, access: Access, b
   const { typeName, name, operation } = access;
   if (operation.startsWith('DESCRIBE') && describedConfigsBefore(cluster, requester, access, before)) return true;
   const { client, server } = requester;
+  if (operation === 'CREATE')
+    return (creationsByClient(cluster).get(client) ?? []).some(
+      (each) => isAfter(before, each.first) && mayBeOneCluster(cluster, each.server, server),
+    );
   const flows = flowsBefore(cluster, requester, before);
   if (typeName === 'TRANSACTIONAL_ID')
     return (

@@ -1,3 +1,4 @@
+import { unique } from '../../../base/collections.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { type Quota, type QuotaClient, quotaEntitiesOf, quotaId, quotaKeysOf, quotasInOrder } from '../../../protocol/schema/quotas.ts';
@@ -18,6 +19,8 @@ const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEED
 const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */
 const FAR_BELOW = 0.1;
+/** No quota has this user (`ClientQuotaControlManager.validateEntity`), so only a listing of all users includes it. */
+const UNNAMED_USER = '';
 
 export function quotaClientOf(cluster: Cluster, origin: Origin): QuotaClient {
   return { user: principalOf(cluster, origin)?.replace(/^[^:]*:/, '') ?? null, clientId: origin.client.id };
@@ -29,16 +32,36 @@ export function quotasFor(cluster: Cluster, origin: Origin, key: string): Quota[
   return quotasInOrder(quotaClientOf(cluster, origin), key, (target) => quotas.entryAt(target, { at: origin.last }));
 }
 
+/** If the sender's login is not in the capture: for each user with quotas of its own, those that would apply if the sender were that user. */
+export function quotasOfPossibleUsers(cluster: Cluster, origin: Origin): Quota[] {
+  const { user, clientId } = quotaClientOf(cluster, origin);
+  if (user !== null) return [];
+  const { quotas } = accessControlAt(cluster, origin.server);
+  const users = unique(quotas.targets, userOfQuota).filter((name) => name !== null);
+  const applied = (name: string, key: string) =>
+    quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: origin.last })).slice(0, 1);
+  return quotaKeysOf(origin.apiKey)
+    .flatMap((key) => users.flatMap((name) => applied(name, key)))
+    .filter((quota) => userOfQuota(quota) !== null);
+}
+
+/** Null for the default user, and for a quota without a user. */
+export function userOfQuota({ entity }: Pick<Quota, 'entity'>): string | null {
+  return entity.find(({ type }) => type === 'user')?.name ?? null;
+}
+
 /**
  * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
- * entities that match the client.
+ * entities that match the client. If its user is unknown, the capture must list the quotas of all users.
  */
 export function showsAllQuotasBefore(cluster: Cluster, origin: Origin, key: string, quota: Quota | undefined): boolean {
   const { quotas } = accessControlAt(cluster, origin.server);
-  const client = quotaClientOf(cluster, origin);
-  const entries = quotaEntitiesOf(client).map((entity) => quotas.entryAt({ entity, key }, { at: origin.last }));
+  const { user, clientId } = quotaClientOf(cluster, origin);
+  const entries = quotaEntitiesOf({ user: user ?? UNNAMED_USER, clientId }).map((entity) =>
+    quotas.entryAt({ entity, key }, { at: origin.last }),
+  );
   const preceding = quota === undefined ? entries : entries.slice(0, entries.indexOf(quota));
-  return client.user !== null && cluster.operations.hasAllChanges && !preceding.includes(undefined);
+  return cluster.operations.hasAllChanges && !preceding.includes(undefined);
 }
 
 /**
@@ -46,11 +69,11 @@ export function showsAllQuotasBefore(cluster: Cluster, origin: Origin, key: stri
  * when the client was throttled.
  */
 export function loweredQuota(cluster: Cluster, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
-  const { entity, key, value, origin } = change;
+  const { key, value, origin } = change;
   if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.origin.apiKey).includes(key)) return null;
   const { user, clientId } = quotaClientOf(cluster, failure.origin);
   // A client whose login the capture lacks may be the user that the change names.
-  const client = { user: user ?? entity.find(({ type }) => type === 'user')?.name ?? null, clientId };
+  const client = { user: user ?? userOfQuota(change), clientId };
   const { quotas } = accessControlAt(cluster, origin.server);
   const applied = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
   const rankOf = (target: Pick<Quota, 'entity'>) =>

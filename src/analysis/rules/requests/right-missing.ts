@@ -2,7 +2,7 @@ import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { aclMessage, explainRefusal, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
+import { aclMessage, explainRefusal, possibleDenials, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -48,8 +48,8 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
   const principals = unique(failures, ({ origin }) => origin.principal).filter((name) => name !== null);
   const refusals = failures.map((each) => refusalOf(cluster, each));
-  // "Lacks an ACL" would be wrong for a client that a DENY blocks, or for which an ALLOW exists.
-  const hasAcl = refusals.every((each) => each?.acl !== undefined);
+  // "Lacks an ACL" would be wrong for a client that a DENY blocks or may block, or for which an ALLOW exists.
+  const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
   // A change that caused the errors has a finding of its own, which names the ACL.
   const { sentences = [], acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(cluster, refusal) : {};
