@@ -53,7 +53,8 @@ export const groupPhrases: Phrases = {
   ShareGroupHeartbeatResponse: epochPhrase,
   StreamsGroupHeartbeatResponse({ memberEpoch, activeTasks, status }, { say }) {
     if (memberEpoch < 0) return 'left';
-    const tasks = activeTasks && listed(activeTasks, (task) => partitionsText(say.value('text', task.subtopologyId), task.partitions));
+    const filled = activeTasks?.filter(({ partitions }) => partitions.length > 0) ?? null;
+    const tasks = filled && listed(filled, (task) => partitionsText(say.value('text', task.subtopologyId), task.partitions));
     const statuses = listed(status ?? [], ({ statusCode }) => codeName(streamsStatuses, statusCode));
     return {
       text: clauses(`epoch ${memberEpoch}`, tasks !== null && `assigned ${tasks ? `tasks ${tasks}` : 'nothing'}`, statuses),

@@ -10,6 +10,13 @@ import { type Assignment, countPartitions, type Subscribed } from '../model/part
 import { readResult } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
+/**
+ * A few bytes of tasks can stand for many partitions. Beyond these sizes of a topology or of an assignment, the assignment is unknown,
+ * which bounds the work for each heartbeat.
+ */
+const EXPANDED_SUBTOPOLOGIES = 1000;
+const EXPANDED_PARTITIONS = 10_000;
+
 /** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
 export const heartbeats: Reader = {
   ConsumerGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'consumer'),
@@ -143,19 +150,22 @@ function partitionsOfTasks(
   groupId: string,
   tasks: readonly { subtopologyId: string; partitions: number[] }[],
 ): Assignment | undefined {
-  const topology = new Map(groups.topologies.get(server, groupId)?.map((each) => [each.id, each]));
+  const topology = groups.topologies.get(server, groupId) ?? [];
+  if (topology.length > EXPANDED_SUBTOPOLOGIES) return undefined;
+  const byId = new Map(topology.map((each) => [each.id, each]));
   const assignment: Assignment[number][] = [];
-  for (const { subtopologyId, partitions } of tasks) {
-    const subtopology = topology.get(subtopologyId);
+  let size = 0;
+  for (const { subtopologyId, partitions } of tasks.filter((each) => each.partitions.length > 0)) {
+    const subtopology = byId.get(subtopologyId);
     if (subtopology === undefined || subtopology.patterns.length > 0) return undefined;
+    size += subtopology.sources.length * partitions.length;
+    if (size > EXPANDED_PARTITIONS) return undefined;
     // A subtopology has as many tasks as its largest source has partitions.
     const isMerged = subtopology.sources.length > 1;
     for (const topic of subtopology.sources) {
       const count = (isMerged && topics.partitionCount(topic, server)) || Infinity;
       assignment.push({ topic, partitions: partitions.filter((index) => index < count) });
     }
-    // A response that repeats a subtopology must not multiply its topics.
-    topology.delete(subtopologyId);
   }
   return assignment;
 }

@@ -5,7 +5,19 @@ import { summary } from '../../../src/index.ts';
 import { MAX_STORE_TEXT } from '../../../src/limits.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
-import { changed, connectionOnPort, epoch, heartbeat, join, joinByPattern, leaders, leave, ofMember, streamsEpoch } from '../group-lab.ts';
+import {
+  changed,
+  connectionOnPort,
+  epoch,
+  heartbeat,
+  join,
+  joinByPattern,
+  leaders,
+  leave,
+  ofMember,
+  range,
+  streamsEpoch,
+} from '../group-lab.ts';
 import { captureOf, type ScriptedConnection, timeAt } from '../lab.ts';
 import { asStatic, rejoin, synced } from '../rebalance-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
@@ -91,6 +103,14 @@ test('the tasks of a Streams group are partitions of its source topics, and a me
 test('the assignment of a Streams member is unknown without the topology', async (t) => {
   const rows = await rebalancesIn([connectionOnPort('app', 0, streamsEpoch(0, 'a', 1, 2, { tasks: [0] }))]);
   t.like(rows, [{ members: [{ topics: null, assignment: null }] }]);
+});
+
+test('the tasks of a Streams member are listed as at most 10,000 partitions', async (t) => {
+  const lengthOf = async (count: number) => {
+    const [row] = await rebalancesIn([connectionOnPort('app', 0, streamsEpoch(0, 'a', 0, 1, { tasks: range(count) }))]);
+    return row?.members[0]?.assignment?.[0]?.partitions.length;
+  };
+  t.deepEqual([await lengthOf(10_000), await lengthOf(10_001)], [10_000, undefined]);
 });
 
 test('the members of a share group have subscriptions and assignments', async (t) => {
