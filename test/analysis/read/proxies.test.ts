@@ -123,6 +123,41 @@ test('legs that are not recognised both keep the records of an idempotent produc
   );
 });
 
+const versionsUpTo = (at: number, takes: number, correlationId: number, maxVersion: number): ScriptedExchange => ({
+  api: 18,
+  version: 0,
+  at,
+  takes,
+  correlationId,
+  clientId: 'shop',
+  request: {},
+  response: { errorCode: 0, apiKeys: [{ apiKey: 0, minVersion: 0, maxVersion }] },
+});
+
+/** The proxy offers Produce v9 and the broker only v8. Neither leg's Produce gets a response, and both are closed at the given times. */
+function closedLegs(closedBy: 'client' | 'server', clientLegAt: number, brokerLegAt: number) {
+  const sent = (at: number, correlationId: number) => ({ ...(clientLeg.script[1] as ScriptedExchange), at, correlationId, response: null });
+  return captureOf(
+    { ...clientLeg, script: [versionsUpTo(0, 0.1, 0, 9), sent(1, 1)], closedBy, closedAt: clientLegAt },
+    { ...brokerLeg, script: [versionsUpTo(0.01, 0.01, 100, 8), sent(1.01, 101)], closedBy, closedAt: brokerLegAt },
+  );
+}
+
+test("if the broker closes a renumbered leg, that leg and the broker's own versions show why", async (t) => {
+  t.like(
+    (await summary(closedLegs('server', 1.2, 1.1))).filter((row) => row.type === 'finding'),
+    [{ code: 'version-refused', server: BROKER }],
+  );
+});
+
+test('a renumbered request counts once if its client leaves before the response', async (t) => {
+  const rows = await summary(closedLegs('client', 1.1, 1.2));
+  t.like(
+    rows.find((row) => row.type === 'api' && row.apiKey === 0),
+    { requests: 1 },
+  );
+});
+
 test("--server chooses the broker's leg", async (t) => {
   const flows = (await traffic(captureOf(clientLeg, brokerLeg), { filter: { server: BROKER } })).filter((row) => row.type === 'flow');
   t.like(flows, [{ requests: REQUESTS, records: 5 * REQUESTS }]);
