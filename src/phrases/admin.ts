@@ -1,4 +1,5 @@
-import { many } from '../base/text/quantities.ts';
+import { indexed, sumOf } from '../base/collections.ts';
+import { many, sizeText } from '../base/text/quantities.ts';
 import { accessMessage, quotaEntityMessage } from '../contract/access-words.ts';
 import { messageText } from '../contract/message.ts';
 import { type Bodies, viewOf } from '../protocol/decode/views.ts';
@@ -35,6 +36,21 @@ export const adminPhrases: Phrases = {
     listed(topics, ({ name, count }) => `topic ${say.topic(name)} to ${many(count, 'partition')}`),
   CreatePartitionsResponse: (_, context) => done('done', context),
   ListPartitionReassignmentsResponse: ({ topics }, context) => (topics.length === 0 ? 'none in progress' : fieldsText(context)),
+  DescribeLogDirsResponse({ results }, { say }) {
+    const byName = indexed(
+      results.flatMap(({ topics }) => topics),
+      ({ name }) => name,
+    );
+    const topics = Array.from(byName, ([name, same]) => {
+      const partitions = same.flatMap((topic) => topic.partitions);
+      return { name, size: sumOf(partitions, ({ partitionSize }) => partitionSize), partitions: partitions.length };
+    });
+    const detail = listed(
+      topics.sort((one, other) => other.size - one.size),
+      ({ name, size, partitions }) => `${say.topic(name)} ${sizeText(size)} in ${many(partitions, 'partition')}`,
+    );
+    return { text: `${sizeText(sumOf(topics, ({ size }) => size))} in ${many(results.length, 'log dir')}`, detail };
+  },
   DeleteTopicsRequest: (_, context) => subjectText(context),
   DeleteTopicsResponse: () => 'deleted',
   AlterConfigsResponse: (_, context) => done('done', context),

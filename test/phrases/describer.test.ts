@@ -62,6 +62,11 @@ const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
     anyExchange('DeleteAcls', 3, { filters: [anyAcl] }, { filterResults: [{ matchingAcls: [acl] }] })],
   ['AlterClientQuotas the default user: producer_byte_rate=1024 → done',
     anyExchange('AlterClientQuotas', 1, { entries: [{ entity: [{ entityType: 'user' }], ops: [{ key: 'producer_byte_rate', value: 1024 }] }] })],
+  ['3 KiB in 1 log dir (b 2 KiB in 2 partitions, a 1 KiB in 1 partition)',
+    anyExchange('DescribeLogDirs', 4, { topics: null }, { results: [{ logDir: '/data', topics: [
+      { name: 'a', partitions: [{ partitionSize: 1024 }] },
+      { name: 'b', partitions: [{ partitionSize: 1024 }, { partitionIndex: 1, partitionSize: 1024 }] },
+    ] }] })],
   ['FindCoordinator transactional id billing', anyExchange('FindCoordinator', 3, { key: 'billing', keyType: 1 })],
   ['AllocateProducerIds brokerId=2 brokerEpoch=9 → producerIdStart=1000 producerIdLen=50',
     anyExchange('AllocateProducerIds', 0, { brokerId: 2, brokerEpoch: 9 }, { producerIdStart: 1000, producerIdLen: 50 })],
