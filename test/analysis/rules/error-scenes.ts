@@ -45,6 +45,12 @@ const polling = (node: number, clusterId: string) =>
     [metadata(0, [[node, `10.0.0.${node}`, 9092]], clusterId), ...each(60, (at) => describe(at / 10, 'topic:orders', []))],
     { client: `10.0.0.9:4000${node}`, server: `10.0.0.${node}:9092` },
   );
+const closedAfter = (...sizes: number[]) =>
+  connectionFrom(
+    'shop',
+    sizes.map((valueBytes, at) => produce(at, { 'orders-0': { records: [batch(1, { valueBytes })] } }, { acks: 0 })),
+    { closedBy: 'server' },
+  );
 const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
 
 /** A connection with one admin request for partition 0 of `orders`. The bodies have the fields of every API that this is used for. */
@@ -318,6 +324,27 @@ export const errorScenes: readonly Scene[] = [
     script:
       'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. The records were probably refused and are lost, since a broker has no other way to report an error with acks=0.',
     nearMiss: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, with a batch that is far larger than the others',
+    trigger: [closedAfter(10, 10, 5000)],
+    script: /while 2 other such requests had at most .* exceed the size limit of the topic/,
+    nearMiss: [connectionFrom('shop', [fireAndForget])],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, with batches of one size',
+    trigger: [closedAfter(5000, 5000, 5000)],
+    script: /such a Produce once\. The records .* with acks=0\.$/,
+    nearMiss: [connectionFrom('shop', [fireAndForget])],
+  },
+  {
+    code: 'request-refused',
+    about: 'a topic that appears later is not called misspelt',
+    trigger: [ops(describe(1, 'topic:orders', [], { errorCode: 3 }), ordersMetadata(30))],
+    script: /but a later Metadata response lists the topic\.$/,
+    nearMiss: [ops(ordersMetadata(30))],
   },
   {
     code: 'right-missing',

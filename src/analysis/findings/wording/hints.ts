@@ -78,8 +78,12 @@ function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition):
     };
   if (creation && elapsed(creation.origin.last, last) < PROPAGATION_MILLIS && adjacentOperations(cluster).get(creation)?.next === undefined)
     return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
+  const since = topic.stateOf(0)?.since;
   return {
-    sentence: message`the broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster`,
+    sentence:
+      since && isAfter(since, last)
+        ? message`the broker did not know the topic or the partition, but a later Metadata response lists the topic`
+        : message`the broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster`,
     ofRefusalRow: message`the broker has no topic of this name: misspelt, deleted, or of another cluster`,
   };
 }

@@ -16,6 +16,7 @@ import { inOrder } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
+import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
 
@@ -90,7 +91,7 @@ export const reportedErrors = derived((cluster): ReportableError[] =>
   inOrder([...failuresOf(cluster)]).flatMap((failure) => {
     const causingChange = causingChanges(cluster).get(failure);
     const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictOn(failure) : 'harmful';
-    if (verdict === 'routine') return [];
+    if (verdict === 'routine' || (causingChange === undefined && isForAwaitedInternalTopic(cluster, failure))) return [];
     return {
       failure,
       family: familyOf(failure),

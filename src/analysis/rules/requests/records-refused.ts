@@ -8,6 +8,7 @@ import { atServers, type Finding, findingFrom, type Rule } from '../../findings/
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
+import { oversizedProduces } from '../../inference/connections/oversized-produces.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -76,13 +77,18 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof una
   const { brokers } = atServers(cluster, servers);
   const connections = say.counted(origins.length, 'connection');
   const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
+  const large = oversizedProduces(cluster, origins);
   return findingFrom(origins, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
     text: [
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
       message`${closer} closed the connection right after such a Produce ${say.times(origins.length)}`,
+      large &&
+        message`these requests had ${say.atLeast(large.sizes, say.bytes)}, while ${say.counted(large.others, 'other such request')} had at most ${say.bytes(large.largestOtherBytes)}`,
       message`the records were probably refused and are lost, since a broker has no other way to report an error with acks=0`,
+      large && message`probably their batches exceed the size limit of the topic (max.message.bytes)`,
     ],
+    showValuesOf: large ? ['max.message.bytes'] : [],
     about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },
     harm: { ...blockedDuring(origins), kind: 'records-refused' },

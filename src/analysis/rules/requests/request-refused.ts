@@ -28,6 +28,8 @@ export const requestRefused: Rule = {
     'transaction-timed-out',
     'clients-fenced',
     'group-unsettled',
+    'assignment-empty',
+    'lock-expired',
     'change-broke-requests',
     'broker-stopped',
     'broker-unresponsive',
