@@ -38,8 +38,8 @@ export interface Section {
   readonly note?: Message | undefined;
   readonly columns?: readonly SectionColumn[];
   readonly rows?: readonly SectionRow[];
-  /** How many further rows there are. */
-  readonly omittedRows?: number;
+  /** How many further rows and facts there are. */
+  readonly omittedLines?: number;
   readonly facts?: readonly Message[];
   /** The last column holds sentences, which go beside the other cells or below them. */
   readonly prose?: boolean | 'below';

@@ -86,10 +86,10 @@ function sectionText(
   printer: TablePrinter,
   cells: Cells,
 ): string {
-  const { title, note, columns = [], rows = [], facts = [], omittedRows = 0, prose = false } = section;
+  const { title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose = false } = section;
   if (rows.length + facts.length === 0 && !note?.length) return '';
   const kept = new Set(rows.toSorted((one, other) => (other.weight ?? 0) - (one.weight ?? 0)).slice(0, rowCount));
-  const omitted = omittedRows + rows.length - rowCount + facts.length - factCount;
+  const omitted = omittedLines + rows.length - rowCount + facts.length - factCount;
   const notes = [note && view.text(note), omitted > 0 && `${many(omitted, 'more line')} with --full`];
   const lines = facts.slice(0, factCount).map((fact) => printer.indented(cells.plain(view.text(fact))));
   const heading = { title, note: notes.filter(Boolean).join('; ') };

@@ -15,8 +15,9 @@ import type { Unanswered } from '../../model/connections.ts';
 import type { Close } from '../../model/details/request-log.ts';
 import type { Event } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
-import { amount, contextOf, fetchLimitSentence, range, requestName } from './request-context.ts';
+import { amount, contextOf, fetchLimitSentence, requestName } from './request-context.ts';
 import { concerning, type Subjects, soleClient } from './subjects.ts';
+import { range } from './table.ts';
 
 /** A client that shuts down doesn't wait for its last request, least of all for a long poll. */
 const IMPATIENT_MILLIS = 1000;

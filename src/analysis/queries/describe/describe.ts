@@ -2,7 +2,6 @@ import type { DescribeRow, Description } from '../../../contract/description.ts'
 import { plain } from '../../../contract/message.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
-import { groupOfMember } from '../../entities/memberships.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { hostText } from '../host-text.ts';
 import { profileRow } from '../profiles/profiles.ts';
@@ -62,7 +61,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
     if (isOwn && hasKey?.(row.key) !== false) yield row;
   }
   if (hasKey) return;
-  const members = [...cluster.groups.members()].filter((member) => subjects.groups.includes(groupOfMember(cluster, member)));
+  const members = subjects.groups.flatMap((group) => facts.membersOf(group));
   for (const client of new Set([...subjects.clients, ...members.map(({ latest }) => latest.client)])) {
     const profile = cluster.profiles.of(client);
     if (profile) yield profileRow(cluster, profile, packets);
@@ -74,7 +73,8 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
 /** The rows of `traffic` have names in place of entities. */
 function trafficTest({ flows }: PageFacts, { topics, groups, clients }: Subjects): (row: TrafficRow) => boolean {
   const topicNames = new Set(topics.map(({ name }) => name));
-  const ownGroups = flows.flatMap(({ origin, group }) => (group && clients.includes(origin.client) ? group.id : []));
+  const own = new Set(clients);
+  const ownGroups = flows.flatMap(({ origin, group }) => (group && own.has(origin.client) ? group.id : []));
   const [groupIds, lagIds] = [new Set(groups.map(({ id }) => id)), new Set(ownGroups)];
   const senders = new Set(clients.map(({ id, host }) => `${hostText(host)} ${id}`));
   return (row) => {

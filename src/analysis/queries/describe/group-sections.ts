@@ -1,103 +1,105 @@
-import { indexed, unique } from '../../../base/collections.ts';
+import { indexed } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
-import { isGone } from '../../entities/memberships.ts';
 import * as say from '../../findings/say.ts';
 import { departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { elapsed } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import type { PageFacts } from './page-facts.ts';
-import { clientName, name, numberRanges, table, topicName } from './table.ts';
+import { clientNames, name, numberRanges, table, topicName } from './table.ts';
 
 /** Each membership is a row, so a client that joined again has several. */
 export function memberSection(facts: PageFacts, title: string, groups: readonly Group[]): Section {
   const { cluster } = facts;
   const members = groups.flatMap((group) => facts.membersOf(group));
-  const clients = unique(members, ({ latest }) => latest.client);
-  const committers = unique(
-    facts.offsets.filter(({ group, member }) => groups.includes(group) && member === null),
-    ({ committer }) => committer?.client,
-  ).filter((client) => client !== undefined && !clients.includes(client)) as typeof clients;
-  const departures = new Map(departuresWithoutLeaving(cluster).map(({ member, at }) => [member, at]));
-  const latest = (member: Member) => cluster.groups.participants.of(member);
-  const subscription = (member: Member) => {
-    const known = latest(member);
-    const names = [
-      ...((known && subscribedTopics(cluster, known)) ?? []).map(topicName),
-      ...(known?.pattern ? [message`pattern ${name('text', known.pattern)}`] : []),
-    ];
-    return names.length === 0 ? null : say.listed(names);
-  };
-  const assignment = (member: Member) => {
-    const known = latest(member);
-    if (known?.assignment === undefined) return null;
-    const byTopic = indexed(assignedPartitions(cluster, known), ({ topic }) => topic);
-    const parts = Array.from(byTopic, ([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
-    return parts.length === 0 ? plain('nothing') : say.listed(parts);
-  };
-  const stateOf = (member: Member): Message => {
-    const { end, fencedAt } = member;
-    const at = (time: Member['fencedAt'] | undefined) => (time && facts.hasHappened(time) ? facts.when(time) : null);
-    const [fenced, ended, departed] = [at(fencedAt), at(end?.origin.first), at(departures.get(member))];
-    if (fenced) return message`fenced at ${fenced}`;
-    if (ended) return message`${end?.how === 'left' ? 'left' : 'removed'} at ${ended}`;
-    if (departed) return message`disconnected at ${departed} without leaving`;
-    return isGone(cluster, member) && facts.hasHappened(member.latest.last)
-      ? message`silent since ${facts.when(member.latest.last)}`
-      : plain('member');
-  };
-  const reasons = indexed(
-    members.filter(({ end }) => end?.reason),
-    ({ end }) => end?.reason as string,
+  const clients = new Set(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
+  const nameOf = clientNames([...clients]);
+  const committers = facts.offsets.flatMap(({ group, member, committer }) =>
+    committer && member === null && !clients.has(committer.client) && groups.includes(group) ? committer.client : [],
   );
-  const replaced = members.filter(({ origin, latest: last, instanceId }) => instanceId !== null && origin.client !== last.client);
+  const departures = new Map(departuresWithoutLeaving(cluster).map(({ member, at }) => [member, at]));
   return table(
     facts,
     title,
     members,
     [
       groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
-      { heading: 'client', of: (member) => clientName(member.latest.client, [...clients, member.origin.client]) },
+      { heading: 'client', of: (member) => nameOf(member.latest.client) },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
-      { heading: 'subscribed to', of: subscription, isExpected: true },
-      { heading: 'assigned', of: assignment, isExpected: true },
+      { heading: 'subscribed to', of: (member) => subscriptionOf(cluster, member), isExpected: true },
+      { heading: 'assigned', of: (member) => assignmentOf(cluster, member), isExpected: true },
       { heading: 'joined', of: ({ isNew, origin }) => (isNew ? facts.when(origin.first) : null) },
-      { heading: 'at the end', of: stateOf },
+      { heading: 'at the end', of: (member) => stateOf(facts, member, departures.get(member) ?? null) },
     ],
     {
       note: members.length === 0 ? plain('none seen') : undefined,
       weightOf: ({ end, fencedAt }) => (fencedAt ? 2 : Number(end === null)),
       facts: [
-        ...replaced.map(
-          ({ origin, latest: last, instanceId }) =>
-            message`${say.clientOnHost(last.client)} took over instance id ${say.quoted(instanceId ?? '')} from ${say.clientOnHost(origin.client)}`,
-        ),
-        ...Array.from(
-          reasons,
-          ([reason, same]) => message`${say.counted(same.length, 'member')} left with the reason ${say.quoted(reason)}`,
-        ),
-        ...members.flatMap((member) =>
-          lastingStatuses(member).map(
-            (status) =>
-              message`the heartbeats of ${say.client(member.latest.client)} returned the status ${plain(status.name)}: ${say.quoted(status.detail)}`,
-          ),
-        ),
+        ...memberSentences(members),
         committers.length > 0 && message`${say.clients(committers)} committed offsets without joining the group`,
       ],
     },
   );
 }
 
+function subscriptionOf(cluster: Cluster, member: Member): Message | null {
+  const latest = cluster.groups.participants.of(member);
+  const topics = (latest && subscribedTopics(cluster, latest)) ?? [];
+  const names = [...topics.map(topicName), ...(latest?.pattern ? [message`pattern ${name('text', latest.pattern)}`] : [])];
+  return names.length === 0 ? null : say.listed(names);
+}
+
+/** `orders [0 to 3]` */
+function assignmentOf(cluster: Cluster, member: Member): Message | null {
+  const latest = cluster.groups.participants.of(member);
+  if (latest?.assignment === undefined) return null;
+  const byTopic = indexed(assignedPartitions(cluster, latest), ({ topic }) => topic);
+  const parts = Array.from(byTopic, ([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
+  return parts.length === 0 ? plain('nothing') : say.listed(parts);
+}
+
+function stateOf(facts: PageFacts, { end, fencedAt, latest, sessionTimeoutMillis }: Member, departure: PacketPosition | null): Message {
+  if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
+  if (end && facts.hasHappened(end.origin.first)) return message`${end.how} at ${facts.when(end.origin.first)}`;
+  if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
+  return elapsed(latest.last, facts.end) > sessionTimeoutMillis ? message`last seen at ${facts.when(latest.last)}` : plain('member');
+}
+
+/** Who took over an instance id, why members left, and what a Streams coordinator reported. */
+function memberSentences(members: readonly Member[]): Message[] {
+  const takeovers = members.flatMap(({ origin, latest, instanceId }) => {
+    if (instanceId === null || origin.client === latest.client) return [];
+    return [
+      message`${say.clientOnHost(latest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(origin.client)}`,
+    ];
+  });
+  const reasons = indexed(
+    members.flatMap(({ end }) => end?.reason ?? []),
+    (reason) => reason,
+  );
+  const statuses = members.flatMap((member) =>
+    lastingStatuses(member).map((status) => ({ ...status, who: say.client(member.latest.client) })),
+  );
+  return [
+    ...takeovers,
+    ...Array.from(reasons, ([reason, { length }]) => message`${say.counted(length, 'member')} left with the reason ${say.quoted(reason)}`),
+    ...statuses.map((each) => message`the heartbeats of ${each.who} returned the status ${plain(each.name)}: ${say.quoted(each.detail)}`),
+  ];
+}
+
 export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Section {
   const rebalances = rebalancesOf(facts.cluster).filter(
     ({ group, first, last }) => groups.includes(group) && facts.scope.overlaps(first, last),
   );
+  const nameOf = clientNames(groups.flatMap((group) => facts.membersOf(group)).map(({ latest }) => latest.client));
   const names = (members: readonly Member[]) =>
-    members.length === 0 ? null : say.listed(members.map(({ latest }) => clientName(latest.client)));
+    members.length === 0 ? null : say.listed(members.map(({ latest }) => nameOf(latest.client)));
   const millisOf = ({ first, last }: Rebalance) => elapsed(first, last);
   return table(
     facts,

@@ -8,11 +8,11 @@ import { isGone } from '../../entities/memberships.ts';
 import { knownSince, lagAt } from '../../entities/offsets.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
-import { clientSection, volumeColumns } from './client-sections.ts';
 import { overrideSections } from './config-sections.ts';
 import type { Configured } from './last-values.ts';
 import type { PageFacts } from './page-facts.ts';
 import { findingSection } from './problem-sections.ts';
+import { clientSection, volumeColumns } from './request-sections.ts';
 import type { Subjects } from './subjects.ts';
 import { type Column, name, size, table, topicName } from './table.ts';
 
@@ -20,7 +20,8 @@ import { type Column, name, size, table, topicName } from './table.ts';
 export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): Description {
   const { topics, groups, clients, brokers } = subjects;
   const byTopic = indexed(facts.flows, ({ topic }) => topic);
-  const busiest = facts.flows.find(({ topic }) => topics.includes(topic))?.topic ?? topics[0];
+  // Topics with traffic come first, the largest at the top.
+  const busiest = topics.find((topic) => byTopic.has(topic)) ?? topics[0];
   const counts = Object.entries({ topic: topics, group: groups, client: clients, broker: brokers }).filter(([, all]) => all.length > 0);
   const lists = [
     topicSection(facts, topics, byTopic),

@@ -1,55 +1,54 @@
 // This folder builds the pages of `describe`: the facts about one topic, group, client or broker. This file says which sections each page
-// has, and the `*-sections.ts` files build them. What went wrong comes first on every page. A page states facts only: causes are the
-// business of the rules, whose findings it lists by title.
+// has, and the files named after the sections build them. What went wrong comes first on every page. A page states only facts: causes are
+// left to the rules, whose findings it lists by title.
 
 import { unique } from '../../../base/collections.ts';
 import type { Description, Section } from '../../../contract/description.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
-import { type Message, message, messageOf, plain, typed } from '../../../contract/message.ts';
+import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
-import { type Broker, brokerAt, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
-import type { Topic } from '../../entities/topics.ts';
+import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import type { Client } from '../../model/clients.ts';
+import type { Client, Origin } from '../../model/clients.ts';
 import type { Server } from '../../model/server.ts';
 import { profileRow } from '../profiles/profiles.ts';
-import { accessSection, changeSection } from './change-sections.ts';
-import { activitySection, clientSection, connectionSection, offerSentences, requestSection, settingSection } from './client-sections.ts';
+import { accessSection } from './access-section.ts';
+import { changeSection } from './change-section.ts';
 import { configSection, loggerSection } from './config-sections.ts';
+import { connectionSection } from './connection-section.ts';
+import { readSection, writeSection } from './flow-sections.ts';
 import { memberSection, rebalanceSection } from './group-sections.ts';
 import type { Configured } from './last-values.ts';
-import { offsetSection, partitionSection } from './offset-sections.ts';
+import { listenerSection } from './listener-section.ts';
+import { offsetSection } from './offset-section.ts';
 import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
-import { keySection, readSection, recordSection, writeSection } from './record-sections.ts';
+import { activitySection, identityOf, settingSection } from './profile-sections.ts';
+import { clientSection, requestSection } from './request-sections.ts';
 import { NO_SUBJECTS, type Subjects } from './subjects.ts';
-import { name, table } from './table.ts';
+import { name } from './table.ts';
+import { keySection, partitionSection, recordSection } from './topic-sections.ts';
 
-/** A page of more clients than this leaves out their profiles and settings. */
+/** A page of more clients than this leaves out the profiles and settings of the others. */
 const MAX_PROFILED_CLIENTS = 20;
 
+type Page = Omit<Description, 'isIndex'>;
+
+/** `subjects` are one topic, group or broker, or some clients with their hosts. */
 export function pageOf(facts: PageFacts, subjects: Subjects): Description {
-  const {
-    topics: [topic],
-    groups: [group],
-    brokers: [broker],
-  } = subjects;
-  const page = topic
-    ? topicPage(facts, topic)
-    : group
-      ? groupPage(facts, group)
-      : broker
-        ? brokerPage(facts, broker)
-        : clientPage(facts, subjects);
-  const clusterId = (topic ?? group ?? broker)?.clusterId;
+  const [page = clientPage(facts, subjects)] = [
+    ...subjects.topics.map((topic) => topicPage(facts, topic)),
+    ...subjects.groups.map((group) => groupPage(facts, group)),
+    ...subjects.brokers.map((broker) => brokerPage(facts, broker)),
+  ];
+  const clusterId = [...subjects.topics, ...subjects.groups, ...subjects.brokers][0]?.clusterId;
   return { ...page, title: say.joined(' of cluster ', page.title, !!clusterId && typed('cluster', clusterId)), isIndex: false };
 }
-
-type Page = Omit<Description, 'isIndex'>;
 
 /** `used` are the topics and groups that the subjects use: their changes matter to the subjects too. */
 function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
@@ -58,18 +57,15 @@ function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Sub
     findingSection(facts, { ...subjects, groups: used.groups ?? subjects.groups }),
     errorSection(facts, subjects),
     changeSection(facts, { ...subjects, ...used }),
-    accessSection(facts, subjects.clients.length > 0 && subjects.groups.length === 0 ? subjects : { ...subjects, clients: [] }, server),
+    // The quotas of a group's members, and their ACLs on other resources, are on their own pages.
+    accessSection(facts, subjects.groups.length > 0 ? { ...subjects, clients: [] } : subjects, server),
   ];
 }
 
 function configsOf({ cluster }: PageFacts, type: number, resourceName: string, clusterId: string | null): Configured | undefined {
-  const resource = cluster.configs.get(type, resourceName);
-  const parts = resource ? [...cluster.configs.history.servers.split(resource).values()] : [];
-  const placed = parts.flatMap((part) => {
-    const server = (part.descriptions[0] ?? part.writes[0] ?? part.records[0]?.log)?.server;
-    return server ? { resource: part, server } : [];
-  });
-  return placed.find(({ server }) => clusterIdOf(cluster, server) === clusterId);
+  for (const each of cluster.configs.inEachCluster(type))
+    if (each.resource.name === resourceName && clusterIdOf(cluster, each.server) === clusterId) return each;
+  return undefined;
 }
 
 const topicOption = (topic: Topic) => ['--topic', exactPattern(topic.name)];
@@ -78,7 +74,7 @@ const clientOption = ({ id, host }: Client) => (id ? ['--client-id', exactPatter
 
 function topicPage(facts: PageFacts, topic: Topic): Page {
   const flows = facts.flows.filter((flow) => flow.topic === topic);
-  const view = { flows, namesClients: true, namesTopics: false };
+  const view = { flows, about: 'topic' } as const;
   const { partitionCount, id, isUnnamed } = topic;
   const replicas = topic.stateOf(0)?.replicas.length;
   const groups = unique([...flows, ...facts.offsets.filter((each) => each.topic === topic)], ({ group }) => group).filter(
@@ -135,7 +131,7 @@ function groupPage(facts: PageFacts, group: Group): Page {
       ...(configured ? [configSection(facts, configured)] : []),
       memberSection(facts, 'Members', [group]),
       offsetSection(facts, [group], null),
-      readSection(facts, 'Reads', { flows, namesClients: true, namesTopics: true }),
+      readSection(facts, 'Reads', { flows, about: 'group' }),
       rebalanceSection(facts, [group]),
     ],
     related: [...topics.map(topicOption), ...clients.map(clientOption)],
@@ -146,64 +142,39 @@ function clientPage(facts: PageFacts, subjects: Subjects): Page {
   const { cluster, options } = facts;
   const { clients, hosts } = subjects;
   const own = new Set(clients);
-  const flows = facts.flows.filter(({ origin }) => own.has(origin.client));
-  const usages = facts.usages.filter(({ origin }) => own.has(origin.client));
-  const memberships = [...cluster.groups.members()].filter(({ origin, latest }) => own.has(origin.client) || own.has(latest.client));
-  const committedTo = facts.offsets.filter(({ committer }) => committer && own.has(committer.client));
-  const groups = [
-    ...new Set([
-      ...memberships.map((member) => groupOfMember(cluster, member)),
-      ...[...flows, ...committedTo].flatMap(({ group }) => group ?? []),
-    ]),
-  ];
-  const refusedTopics = facts.failures.flatMap(({ origin, topic }) => (topic && own.has(origin.client) ? topic : []));
-  const topics = [...new Set([...flows.map(({ topic }) => topic), ...refusedTopics])];
-  const all = clients.flatMap((client) => cluster.profiles.of(client) ?? []);
-  const profiles = all
-    .slice(0, MAX_PROFILED_CLIENTS)
-    .map((profile) => [profile.client, profileRow(cluster, profile, options.packets)] as const);
-  const view = { flows, namesClients: clients.length > 1, namesTopics: true };
-  const [first] = clients;
-  const isOneId = first !== undefined && clients.every(({ id }) => id === first.id);
+  const isOwn = (origin: Origin | null) => origin !== null && own.has(origin.client);
+  const flows = facts.flows.filter(({ origin }) => isOwn(origin));
+  const usages = facts.usages.filter(({ origin }) => isOwn(origin));
+  const members = [...cluster.groups.members()].filter(({ origin, latest }) => isOwn(origin) || isOwn(latest));
+  const joined = unique(members, (member) => groupOfMember(cluster, member));
+  const commits = facts.offsets.filter(({ committer }) => isOwn(committer));
+  const groups = [...new Set([...joined, ...[...flows, ...commits].flatMap(({ group }) => group ?? [])])];
+  const failures = facts.failures.filter(({ origin }) => isOwn(origin));
+  const topics = [...new Set([...flows, ...failures].flatMap(({ topic }) => topic ?? []))];
+  const profiles = clients.slice(0, MAX_PROFILED_CLIENTS).flatMap((client) => {
+    const profile = cluster.profiles.of(client);
+    return profile ? { client, row: profileRow(cluster, profile, options.packets) } : [];
+  });
+  const view = { flows, about: clients.length > 1 ? 'clients' : 'client' } as const;
+  const has = (wanted: Flow['role']) => flows.some(({ role }) => role === wanted);
+  const [id, ...otherIds] = unique(clients, (client) => client.id);
   const where = hosts.length > 2 ? say.counted(hosts.length, 'host') : say.listed(hosts.map(say.host));
   const server = usages[0]?.origin.server;
+  const work = [
+    flows.length + members.length > 0 && settingSection(facts, profiles),
+    flows.length === 0 && { title: 'Writes and reads', note: plain('none seen') },
+    has('producer') && writeSection(facts, 'Writes', view),
+    has('consumer') && readSection(facts, 'Reads', view),
+    has('consumer') && offsetSection(facts, groups, clients),
+    members.length > 0 && memberSection(facts, 'Members of its group', joined),
+  ];
   return {
-    title: isOneId && first.id ? message`client ${say.clientId(first.id)} on ${where}` : message`host ${where}`,
-    introduction: [
-      say.joined(
-        ', ',
-        ...unique(
-          all.flatMap(({ software }) => software),
-          (each) => `${each.name} ${each.version}`,
-        )
-          .slice(0, 3)
-          .map((text) => plain(text)),
-        ...unique(
-          all.flatMap(({ principals }) => principals),
-          (each) => each,
-        )
-          .slice(0, 3)
-          .map((principal) => name('principal', principal)),
-        all.length > 0 && all.every(({ principals }) => principals.length === 0) && plain('login not seen'),
-        ...profiles.slice(0, 1).map(([, { configs }]) => messageOf(configs, 'sasl.mechanism')),
-        usages.length > 0 && activeTime(facts, usages),
-      ),
-    ],
+    title: id && otherIds.length === 0 ? message`client ${say.clientId(id)} on ${where}` : message`host ${where}`,
+    introduction: [say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages))],
     sections: [
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
-      activitySection(facts, profiles),
-      ...(flows.length + memberships.length > 0
-        ? [
-            settingSection(
-              facts,
-              profiles.map(([, row]) => row),
-            ),
-          ]
-        : []),
-      ...(flows.length === 0 ? [{ title: 'Writes and reads', note: plain('none seen') }] : []),
-      ...(flows.some(({ role }) => role === 'producer') ? [writeSection(facts, 'Writes', view)] : []),
-      ...(flows.some(({ role }) => role === 'consumer') ? [readSection(facts, 'Reads', view), offsetSection(facts, groups, clients)] : []),
-      ...(memberships.length > 0 ? [memberSection(facts, 'Members of its group', groups)] : []),
+      activitySection(facts, profiles, clients.length - profiles.length),
+      ...work.filter((section) => section !== false),
       requestSection(facts, usages, clients),
       connectionSection(facts, clients, hosts),
     ],
@@ -213,7 +184,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): Page {
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
   const { first, last } = spanOf(usages.map(({ origin, latest }) => ({ first: origin.first, last: latest })));
-  return message`requests ${elapsed(first, last) >= 1000 ? 'from' : 'at'} ${facts.when(first, elapsed(first, last) >= 1000 ? last : first)}`;
+  return elapsed(first, last) >= 1000 ? message`requests from ${facts.when(first, last)}` : message`requests at ${facts.when(first)}`;
 }
 
 function brokerPage(facts: PageFacts, broker: Broker): Page {
@@ -246,42 +217,4 @@ function brokerPage(facts: PageFacts, broker: Broker): Page {
     ],
     related: clients.map(clientOption),
   };
-}
-
-/** The addresses that were advertised for a broker, beside those at which clients reached it. */
-function listenerSection(facts: PageFacts, broker: Broker): Section {
-  const { cluster, details } = facts;
-  const all = [...details.listeners.values()].filter(({ server }) => clusterIdOf(cluster, server) === broker.clusterId);
-  const own = all.filter(({ nodeId, server }) => brokerWithId(cluster, nodeId, server) === broker);
-  const sharing = ({ host, port }: (typeof all)[number]) =>
-    all.filter((each) => each.host === host && each.port === port && each.nodeId !== broker.nodeId);
-  const reached = broker.servers.filter((server) => facts.connections.some((each) => each.server === server));
-  const lastResponses = reached.flatMap((server) => cluster.servers.of(server).lastResponse ?? []);
-  const lastResponse = lastResponses.length > 0 && facts.scope.filter === null && spanOf(lastResponses).last;
-  return table(
-    facts,
-    'Listeners',
-    own,
-    [
-      { heading: 'advertised as', of: ({ host, port }) => message`${name('host', host)}:${port}` },
-      {
-        heading: 'also advertised for',
-        of: (each) =>
-          sharing(each).length === 0 ? null : say.brokers(sharing(each).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server))),
-      },
-    ],
-    {
-      note: say.joined(
-        '; ',
-        own.length === 0 && plain('no advertised address seen'),
-        reached.length > 0 && message`connections went to ${say.listed(reached.map(say.server))}`,
-      ),
-      facts: [
-        ...reached.flatMap((server) => offerSentences(facts, server)),
-        lastResponse &&
-          elapsed(lastResponse, facts.end) > 5000 &&
-          message`its last response came at ${facts.when(lastResponse)}, ${say.duration(elapsed(lastResponse, facts.end))} before the end of the capture`,
-      ],
-    },
-  );
 }

@@ -6,6 +6,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { SentRequest } from '../../model/details/request-log.ts';
+import { range } from './table.ts';
 
 // Compares the requests that came just before an error or a close with the client's other requests, and with the limits that it declared.
 
@@ -15,14 +16,6 @@ const MIN_LARGE_BYTES = 1000;
 const MIN_SILENCE_MILLIS = 5000;
 /** Worth a sentence even if the client has no usual interval: firewalls drop idle connections from about this long. */
 const LONG_SILENCE_MILLIS = 60_000;
-
-/** `2 ms`, `2 ms to 17 ms` */
-export function range(values: readonly number[], text: (value: number) => Message): Message {
-  const [least, most] = [values.reduce((one, other) => Math.min(one, other)), values.reduce((one, other) => Math.max(one, other))].map(
-    text,
-  );
-  return least?.join('') === most?.join('') ? (most as Message) : say.joined(' to ', least, most);
-}
 
 export const amount = (bytes: number) => plain(bytesText(Math.round(bytes)));
 

@@ -1,7 +1,8 @@
+import { indexed } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import { bytesText, millisText } from '../../../base/text/quantities.ts';
 import type { Section, SectionRow } from '../../../contract/description.ts';
-import { type Message, message, plain, typed, type ValueKind } from '../../../contract/message.ts';
+import { type Message, message, messageText, plain, typed, type ValueKind } from '../../../contract/message.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';
@@ -34,11 +35,13 @@ export function table<Item>(
   given: readonly (Column<NoInfer<Item>> | false)[],
   { weightOf = () => 0, toneOf, facts = [], note, prose = false }: TableOptions<NoInfer<Item>> = {},
 ): Section {
-  const heaviest = items.length > maxRows && new Set(items.toSorted((one, other) => weightOf(other) - weightOf(one)).slice(0, maxRows));
-  const shown = heaviest ? items.filter((item) => heaviest.has(item)) : items;
+  const weights = new Map(items.map((item) => [item, weightOf(item)]));
+  const heaviest = new Set(items.toSorted((one, other) => (weights.get(other) ?? 0) - (weights.get(one) ?? 0)).slice(0, maxRows));
+  const shown = items.filter((item) => heaviest.has(item));
   const all = given.filter((column) => column !== false).map((column) => ({ ...column, cells: shown.map((item) => column.of(item)) }));
   const columns = all.filter(({ cells }) => cells.some((cell) => cell !== null));
   const unseen = all.filter((column) => column.isExpected && items.length > 0 && !columns.includes(column)).map(({ heading }) => heading);
+  const stated = sentences(facts);
   const notes = say.joined('; ', note, unseen.length > 0 && plain(`not seen: ${unseen.join(', ')}`));
   return {
     title,
@@ -50,11 +53,11 @@ export function table<Item>(
     })),
     rows: shown.map((item, index) => ({
       cells: columns.map(({ cells }) => cellText(cells[index] ?? null)),
-      weight: weightOf(item),
+      weight: weights.get(item) ?? 0,
       tone: toneOf?.(item),
     })),
-    omittedRows: items.length - shown.length,
-    facts: sentences(facts),
+    omittedLines: items.length - shown.length + Math.max(0, stated.length - maxRows),
+    facts: stated.slice(0, maxRows),
     prose,
   };
 }
@@ -77,10 +80,13 @@ export function topicName(topic: Topic): Message {
   return message`${topic.isUnnamed ? 'id ' : ''}${name('topic', topic.name)}`;
 }
 
-/** A client's id, with its host if another client of the table has the same id. */
-export function clientName({ id, host }: Client, among: readonly Client[] = []): Message {
-  const needsHost = !id || among.some((other) => other.id === id && other.host !== host);
-  return say.joined(' on ', id ? name('client', id) : plain('(no id)'), needsHost && say.host(host));
+/** Names each of some clients by its id, and adds its host if another of them has the same id. */
+export function clientNames(clients: readonly Client[]): (client: Client) => Message {
+  const byId = indexed(new Set(clients), ({ id }) => id);
+  return ({ id, host }) => {
+    const needsHost = !id || (byId.get(id)?.length ?? 0) > 1;
+    return say.joined(' on ', id ? name('client', id) : plain('(no id)'), needsHost && say.host(host));
+  };
 }
 
 export function size(bytes: number | null): Message | null {
@@ -110,4 +116,10 @@ export function numberRanges(numbers: readonly number[]): Message {
   return plain(
     firsts.map((first, at) => (first === lasts[at] ? first : `${first}${lasts[at] === first + 1 ? ', ' : ' to '}${lasts[at]}`)).join(', '),
   );
+}
+
+/** `2 ms`, `2 ms to 17 ms`; there must be a value. */
+export function range(values: readonly number[], text: (value: number) => Message): Message {
+  const [least, most] = [values.reduce((one, other) => Math.min(one, other)), values.reduce((one, other) => Math.max(one, other))];
+  return messageText(text(least)) === messageText(text(most)) ? text(most) : message`${text(least)} to ${text(most)}`;
 }

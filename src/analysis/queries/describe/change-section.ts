@@ -3,33 +3,25 @@ import { visibleText } from '../../../base/text/config-values.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
-import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
 import { configKey, misplacedText, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
-import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/quotas.ts';
-import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
-import { namedResource } from '../../entities/resources.ts';
 import { topicAt } from '../../entities/topics.ts';
-import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { grantMessage } from '../../findings/wording/acl-sentences.ts';
 import { quotedValue, resourcesMessage, valuesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
-import { quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
-import { quotaClientOf, quotasFor } from '../../inference/requests/quota-decisions.ts';
 import { spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { isAccepted, isCreation } from '../../model/configs/causes.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
 import type { Server } from '../../model/server.ts';
+import { AccessConcerns } from './access-section.ts';
 import { type Event, eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { concerning, type Mentioned, type Subjects, soleClient } from './subjects.ts';
-import { table } from './table.ts';
 
 /** The changes of configs, refused ones too, and the admin operations that the subjects made or that were made to them. */
 export function changeSection(facts: PageFacts, subjects: Subjects): Section {
@@ -40,27 +32,16 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
   const changes = cluster.configs
     .changes()
     .filter(({ resource, key, server, by, at, op }) => op !== 'CREATE' && scope.overlaps(at) && isAbout(resource, [key], server, by));
+  const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
   const writes = cluster.configs
     .writes()
     .filter((write) => isCreation(write) || (!isAccepted(write) && write.errorCode !== null))
-    .filter(
-      (write) =>
-        scope.overlaps(write.first) &&
-        isAbout(
-          write.resource,
-          write.edits.map(({ key }) => key),
-          write.server,
-          write,
-        ),
-    );
-  const operations = operationsOf(cluster).filter(
-    (each) => each.kind !== 'topic-created' && scope.overlaps(each.origin.first) && isOperationAbout(facts, subjects, isConcerned, each),
-  );
+    .filter((write) => scope.overlaps(write.first) && isAbout(write.resource, keysOf(write), write.server, write));
   const actor: Actor = (origin) => (origin.client === soleClient(subjects) ? plain('the client') : say.actor(origin));
   return eventSection(facts, 'Changes', [
     ...changeEvents(changes, actor),
     ...writeEvents(facts, writes, actor),
-    ...operationEvents(operations, actor),
+    ...operationEvents(operationsAbout(facts, subjects), actor),
   ]);
 }
 
@@ -161,20 +142,20 @@ function writeEvents({ cluster, options }: PageFacts, writes: readonly ConfigWri
   return kinds.map((alike) => ({ ...spanOf(alike.map(({ first }) => first)), weight: 2, text: () => text(alike) }));
 }
 
-function isOperationAbout(
-  facts: PageFacts,
-  subjects: Subjects,
-  isConcerned: (mentioned: Mentioned) => boolean,
-  operation: Operation,
-): boolean {
-  if (isConcerned({ clients: [operation.origin.client] })) return true;
-  if ('topic' in operation) return isConcerned({ topics: [operation.topic] });
-  if ('group' in operation) return isConcerned({ groups: [operation.group], topics: 'topics' in operation ? operation.topics : [] });
-  const origins = originsOf(facts, subjects);
-  if ('acl' in operation) return isAclAbout(facts, subjects, origins, operation.acl);
-  if ('user' in operation)
-    return facts.failures.some(({ origin, details }) => details.login?.user === operation.user && subjects.clients.includes(origin.client));
-  return origins.some((origin) => mayApplyTo(facts, origin, operation));
+function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
+  const isConcerned = concerning(subjects);
+  const access = new AccessConcerns(facts, subjects);
+  const refusedLogins = facts.failures.filter(({ origin }) => isConcerned({ clients: [origin.client] }));
+  const users = new Set(refusedLogins.map(({ details }) => details.login?.user));
+  const isAbout = (operation: Operation) => {
+    if ('topic' in operation) return isConcerned({ topics: [operation.topic] });
+    if ('group' in operation) return isConcerned({ groups: [operation.group], topics: 'topics' in operation ? operation.topics : [] });
+    if ('acl' in operation) return access.hasAcl(operation.acl);
+    return 'user' in operation ? users.has(operation.user) : access.limitedBy(operation) !== undefined;
+  };
+  return operationsOf(facts.cluster)
+    .filter(({ kind, origin }) => kind !== 'topic-created' && facts.scope.overlaps(origin.first))
+    .filter((operation) => isConcerned({ clients: [operation.origin.client] }) || isAbout(operation));
 }
 
 function operationEvents(operations: readonly Operation[], actor: Actor): Event[] {
@@ -185,58 +166,4 @@ function operationEvents(operations: readonly Operation[], actor: Actor): Event[
       message`${actor(alike[0].origin)} ${operationMessage(alike[0])}${alike.length > 1 ? message`, ${say.times(alike.length)}` : ''}`,
     ],
   }));
-}
-
-/** A request of each of the subjects' clients. */
-function originsOf({ cluster }: PageFacts, { clients }: Subjects): Origin[] {
-  return clients.flatMap((client) => {
-    const profile = cluster.profiles.of(client);
-    return profile ? { ...profile.lifeCycle.latest, principal: profile.principals[0] ?? null } : [];
-  });
-}
-
-/** An ACL concerns a client if it names its user, or covers a resource that the client used or was refused. */
-function isAclAbout({ cluster, failures }: PageFacts, subjects: Subjects, origins: readonly Origin[], acl: Acl): boolean {
-  const refused = failures.flatMap(({ origin, resource }) => (resource && subjects.clients.includes(origin.client) ? resource : []));
-  const resources = [...[...subjects.topics, ...subjects.groups].map(namedResource), ...refused];
-  const isForUser = origins.some((origin) => [ANY_PRINCIPAL, principalOf(cluster, origin)].includes(acl.principal));
-  return isForUser || resources.some((resource) => coversResource(acl, resource));
-}
-
-/** A client whose login the capture lacks may be any user. */
-function mayApplyTo({ cluster }: PageFacts, origin: Origin, { entity, key }: Pick<Quota, 'entity' | 'key'>): boolean {
-  const { user, clientId } = quotaClientOf(cluster, origin);
-  const client = { user: user ?? entity.find(({ type }) => type === 'user')?.name ?? null, clientId };
-  return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
-}
-
-/** The ACLs and quotas that applied at the end. `server` is any server of the subjects' cluster. */
-export function accessSection(facts: PageFacts, subjects: Subjects, server: Server | undefined): Section {
-  const { cluster } = facts;
-  const { operations } = cluster;
-  const seen = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()].filter(({ origin }) =>
-    facts.hasHappened(origin.last),
-  );
-  if (server === undefined || seen.length === 0) return { title: 'ACLs and quotas' };
-  const moment = { at: spanOf(seen.map(({ origin }) => origin.last)).last };
-  const { acls, quotas } = accessControlAt(cluster, server);
-  const origins = originsOf(facts, subjects).map((origin) => ({ ...origin, last: moment.at }));
-  const aclRows = acls
-    .entriesAt(moment)
-    .filter((acl) => isAclAbout(facts, subjects, origins, acl))
-    .map((acl) => ({ weight: Number(acl.permission === 'DENY'), text: message`An ACL ${grantMessage(acl)}.` }));
-  const quotaRows = quotas.entriesAt(moment).flatMap((quota) => {
-    const origin = origins.find((each) => mayApplyTo(facts, each, quota));
-    if (origin === undefined) return [];
-    const isUserKnown = quotaClientOf(cluster, origin).user !== null;
-    const isFirst = quotasFor(cluster, origin, quota.key)[0] === quota;
-    const verdict = isFirst ? 'Of those seen, this one applies' : 'Another one takes precedence';
-    const doubt = 'The login was not seen, so it is unknown which quota applies';
-    return {
-      weight: 2 + Number(isFirst),
-      text: message`${sentence(message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`)} ${isUserKnown ? verdict : doubt}.`,
-    };
-  });
-  const rows = [...quotaRows, ...aclRows].sort((one, other) => other.weight - one.weight);
-  return table(facts, 'ACLs and quotas', rows, [{ heading: '', of: ({ text }) => text }], { weightOf: ({ weight }) => weight });
 }

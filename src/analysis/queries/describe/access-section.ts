@@ -1,0 +1,78 @@
+import type { Section } from '../../../contract/description.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
+import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/quotas.ts';
+import { accessControlAt, principalOf } from '../../entities/access.ts';
+import { namedResource } from '../../entities/resources.ts';
+import * as say from '../../findings/say.ts';
+import { grantMessage } from '../../findings/wording/acl-sentences.ts';
+import { quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
+import { quotaClientOf, quotasFor } from '../../inference/requests/quota-decisions.ts';
+import { spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import type { NamedResource } from '../../model/errors.ts';
+import type { Server } from '../../model/server.ts';
+import type { PageFacts } from './page-facts.ts';
+import type { Subjects } from './subjects.ts';
+import { sentences, table } from './table.ts';
+
+/** Which ACLs and quotas concern the subjects of a page. */
+export class AccessConcerns {
+  readonly #facts: PageFacts;
+  /** A request of each of the subjects' clients, with its principal. */
+  readonly #origins: readonly Origin[];
+  readonly #principals: ReadonlySet<string | null>;
+  /** The subjects, and the resources that they were refused. */
+  readonly #resources: readonly NamedResource[];
+
+  constructor(facts: PageFacts, { clients, topics, groups }: Subjects) {
+    const { cluster, failures } = facts;
+    const own = new Set(clients);
+    const profiles = clients.flatMap((client) => cluster.profiles.of(client) ?? []);
+    const refused = failures.flatMap(({ origin, resource }) => (resource && own.has(origin.client) ? resource : []));
+    this.#facts = facts;
+    this.#origins = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.latest, principal: principals[0] ?? null }));
+    this.#principals = new Set(this.#origins.flatMap((origin) => [ANY_PRINCIPAL, principalOf(cluster, origin)]));
+    this.#resources = [...[...topics, ...groups].map(namedResource), ...refused];
+  }
+
+  hasAcl(acl: Acl): boolean {
+    return this.#principals.has(acl.principal) || this.#resources.some((resource) => coversResource(acl, resource));
+  }
+
+  /** A request of a client to which a quota may apply. A client whose login the capture lacks may be any user. */
+  limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): Origin | undefined {
+    return this.#origins.find((origin) => {
+      const { user, clientId } = quotaClientOf(this.#facts.cluster, origin);
+      const client = { user: user ?? entity.find(({ type }) => type === 'user')?.name ?? null, clientId };
+      return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
+    });
+  }
+}
+
+/** The ACLs and quotas that applied at the end. `server` is any server of the subjects' cluster. */
+export function accessSection(facts: PageFacts, subjects: Subjects, server: Server | undefined): Section {
+  const { cluster } = facts;
+  const { operations } = cluster;
+  const evidence = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
+  const times = evidence.map(({ origin }) => origin.last).filter((at) => facts.hasHappened(at));
+  if (server === undefined || times.length === 0) return { title: 'ACLs and quotas' };
+  const at = spanOf(times).last;
+  const { acls, quotas } = accessControlAt(cluster, server);
+  const concerns = new AccessConcerns(facts, subjects);
+  const quotaRows = quotas.entriesAt({ at }).flatMap((quota) => {
+    const origin = concerns.limitedBy(quota);
+    if (origin === undefined) return [];
+    const isFirst = quotasFor(cluster, { ...origin, last: at }, quota.key)[0] === quota;
+    const verdict = isFirst ? 'of those seen, this one applies' : 'another one takes precedence';
+    const doubt = quotaClientOf(cluster, origin).user === null && 'the login was not seen, so it is unknown which quota applies';
+    return { weight: 2 + Number(isFirst), text: [message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`, plain(doubt || verdict)] };
+  });
+  const aclRows = acls
+    .entriesAt({ at })
+    .filter((acl) => concerns.hasAcl(acl))
+    .map((acl) => ({ weight: Number(acl.permission === 'DENY'), text: [message`an ACL ${grantMessage(acl)}`] }));
+  const rows = [...quotaRows, ...aclRows].sort((one, other) => other.weight - one.weight);
+  const column = { heading: '', of: ({ text }: (typeof rows)[number]) => say.joined(' ', ...sentences(text)) };
+  return table(facts, 'ACLs and quotas', rows, [column], { weightOf: ({ weight }) => weight });
+}

@@ -1,0 +1,99 @@
+import { indexed } from '../../../base/collections.ts';
+import type { Section } from '../../../contract/description.ts';
+import { message } from '../../../contract/message.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { type Connection, isForKafka, type Outcome } from '../../entities/connections.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { wouldShowClosing } from '../../inference/coverage.ts';
+import { elapsed } from '../../instants.ts';
+import type { Client } from '../../model/clients.ts';
+import type { Server } from '../../model/server.ts';
+import type { PageFacts } from './page-facts.ts';
+import { type Column, range, table } from './table.ts';
+
+/** Any broker offers these, so their absence says what a server can't do. */
+const basicApis = apiKeysOf(
+  'Produce',
+  'Fetch',
+  'Metadata',
+  'JoinGroup',
+  'CreateTopics',
+  'DescribeConfigs',
+  'AlterConfigs',
+  'IncrementalAlterConfigs',
+);
+
+/** What had become of a connection by the end of the time window. */
+function outcomeOf(facts: PageFacts, { outcome, ended }: Connection): Outcome {
+  return ended && !facts.hasHappened(ended) ? 'open' : outcome;
+}
+
+export function connectionsLeftOpen(facts: PageFacts, connections: readonly Connection[]): Connection[] {
+  return connections.filter((each) => outcomeOf(facts, each) === 'open');
+}
+
+function connectionColumns<Item>(facts: PageFacts, connectionsOf: (item: Item) => readonly Connection[]): Column<Item>[] {
+  const counted = (heading: string, outcome: Outcome): Column<Item> => ({
+    heading,
+    of: (item) => connectionsOf(item).filter((each) => outcomeOf(facts, each) === outcome).length || null,
+  });
+  return [
+    { heading: 'opened', of: (item) => connectionsOf(item).filter((each) => isOpenedIn(facts, each)).length },
+    counted('refused', 'refused'),
+    counted('no answer', 'unanswered'),
+    counted('closed by client', 'closed-by-client'),
+    counted('closed by server', 'closed-by-server'),
+    counted('reset in transit', 'reset-by-network'),
+    counted(wouldShowClosing(facts.cluster) ? 'still open' : 'no close seen', 'open'),
+  ];
+}
+
+function isOpenedIn({ scope }: PageFacts, { attempts, answer, first }: Connection): boolean {
+  return attempts > 0 && answer === 'accepted' && scope.overlaps(first);
+}
+
+/** By server. Connections without a request count only if no other client runs on their host. */
+export function connectionSection(facts: PageFacts, clients: readonly Client[], hosts: readonly string[]): Section {
+  const { cluster, connections, end } = facts;
+  const own = new Set(clients);
+  const shared = new Set([...cluster.profiles.all()].flatMap(({ client }) => (own.has(client) ? [] : client.host)));
+  const chosen = connections.filter((each) => {
+    const client = facts.clientOf(each);
+    return client ? own.has(client) : hosts.includes(each.host) && !shared.has(each.host) && isForKafka(cluster, each.server);
+  });
+  const byServer = [...indexed(chosen, ({ server }) => server)];
+  const open = connectionsLeftOpen(facts, chosen);
+  const idle = open.map(({ last }) => elapsed(last, end)).filter((idleMillis) => idleMillis >= 0);
+  const bootstraps = clients.flatMap((client) => cluster.bootstraps.unfinished.get(client)?.advertised ?? []);
+  return table(
+    facts,
+    'Connections',
+    byServer,
+    [
+      { heading: 'to', of: ([server]) => say.listener(cluster, server) },
+      { heading: 'all', of: ([, all]) => all.length },
+      ...connectionColumns(facts, ([, all]: (typeof byServer)[number]) => all),
+    ],
+    {
+      weightOf: ([, all]) => all.length,
+      facts: [
+        idle.length > 2 * byServer.length + 2 && message`the open ones had been silent for ${range(idle, say.duration)} at the end`,
+        bootstraps.length > 0 &&
+          message`it sent nothing beyond Metadata, which advertised ${say.listed(bootstraps.map(({ address }) => say.endpoint(address)))}`,
+        ...byServer.flatMap(([server]) => offerSentences(facts, server)),
+      ],
+    },
+  );
+}
+
+/** What a server can't do. Controllers offer none of the APIs of clients, which is normal. */
+export function offerSentences({ cluster }: PageFacts, server: Server): Sentences {
+  const { offer } = cluster.servers.of(server);
+  const missing = [...basicApis].filter((apiKey) => offer?.versions.has(apiKey) === false);
+  return [
+    offer &&
+      missing.length > 0 &&
+      message`${say.listener(cluster, server)} offers ${say.counted(offer.versions.size, 'API')}, but not ${say.joined(', ', ...missing.map(say.api))}`,
+  ];
+}

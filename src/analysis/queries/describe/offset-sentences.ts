@@ -1,0 +1,99 @@
+import { indexed } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import type { CommittedOffset } from '../../entities/offsets.ts';
+import type { FetchPosition } from '../../entities/positions.ts';
+import { inPartition } from '../../entities/topics.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { instantAt, secondsOf } from '../../model/series.ts';
+import type { PageFacts } from './page-facts.ts';
+
+/** A consumer that fetches an offset twice may just have been restarted. */
+const MIN_REREADS = 3;
+
+/** What a table of offsets can't show: where readers and committed offsets went back, or jumped. */
+export function offsetSentences(facts: PageFacts, positions: readonly FetchPosition[], offsets: readonly CommittedOffset[]): Sentences {
+  return [
+    rereadSentence(facts, positions),
+    resetSentence(facts, positions),
+    stableOffsetSentence(facts, positions),
+    rewindSentence(facts, offsets),
+    lossSentence(facts, offsets),
+  ];
+}
+
+/** The largest of the events that some positions have, with the names of its client and its partition. */
+function largest<Item>(
+  positions: readonly FetchPosition[],
+  eventsOf: (position: FetchPosition) => (Item | null)[],
+  amount: (item: Item) => number,
+) {
+  const all = positions.flatMap((position) =>
+    eventsOf(position).flatMap((event) => (event && amount(event) > 0 ? { event, position } : [])),
+  );
+  const [found] = all.sort((one, other) => amount(other.event) - amount(one.event));
+  return found && { ...found.event, who: say.client(found.position.origin.client), where: say.partitions([found.position.partition]) };
+}
+
+function rereadSentence({ scope }: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
+  const found = largest(
+    positions,
+    ({ reread, longestReread }) => [reread, longestReread],
+    ({ count, first, last }) => (count >= MIN_REREADS && scope.overlaps(first, last) ? count : 0),
+  );
+  return found && message`${found.who} fetched offset ${found.offset} of ${found.where} ${say.times(found.count)}`;
+}
+
+function resetSentence({ scope }: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
+  const found = largest(
+    positions,
+    ({ reset }) => [reset],
+    ({ from, to, last }) => (from >= 0 && to >= 0 && scope.overlaps(last) ? Math.abs(to - from) : 0),
+  );
+  if (found === undefined) return undefined;
+  const start = found.logStart >= 0 ? message`; the log started at ${found.logStart}` : [];
+  return message`offset ${found.from} of ${found.where} was out of range, and ${found.who} went on at ${found.to}${start}`;
+}
+
+function stableOffsetSentence(facts: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
+  const found = largest(
+    positions,
+    ({ wait }) => [wait],
+    (wait) => (facts.hasHappened(wait.first) ? wait.highWatermark - wait.offset : 0),
+  );
+  return found && message`${found.who} reads committed records only, and reached the last stable offset ${found.offset} of ${found.where}`;
+}
+
+function likewise({ length }: readonly unknown[]): Message {
+  return length > 1 ? message` (and ${say.counted(length - 1, 'more time')}, in this or other partitions)` : [];
+}
+
+function rewindSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {
+  const rewinds = offsets.flatMap(({ partition, committed }) =>
+    committed.points().flatMap(({ time, value: to }, index, points) => {
+      const from = points[index - 1]?.value ?? to;
+      return to < from && facts.scope.overlaps(instantAt(time)) ? { partition, from, to, at: instantAt(time) } : [];
+    }),
+  );
+  const [first] = rewinds;
+  if (first === undefined) return undefined;
+  const which = message`the committed offset of ${say.partitions([first.partition])}`;
+  return message`at ${facts.when(first.at)} ${which} went back from ${first.from} to ${first.to}${likewise(rewinds)}`;
+}
+
+/** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
+function lossSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {
+  const { cluster, details } = facts;
+  const byPartition = indexed(offsets, ({ partition }) => partition);
+  const losses = Array.from(details.partitions.uncommitted.values()).flatMap((event) => {
+    const { partition, origin, at } = inPartition(cluster, event);
+    const known = byPartition.get(partition)?.find(({ group }) => group === groupAt(cluster, event.group, origin.server));
+    const before = known?.committed.points().findLast(({ time }) => time < secondsOf(at));
+    return before ? { partition, at, value: before.value } : [];
+  });
+  const [first] = losses;
+  if (first === undefined) return undefined;
+  const which = message`the committed offset of ${say.partitions([first.partition])}`;
+  return message`at ${facts.when(first.at)} ${which} was gone; it had been ${first.value}${likewise(losses)}`;
+}
