@@ -31,7 +31,7 @@ test('an absolute and a relative path have no common folder', async (t) => {
   t.not(stdout, '');
 });
 
-for (const command of [[], ['summary'], ['traffic'], ['timeline'], ['diff'], ['show', '1']]) {
+for (const command of [[], ['summary'], ['describe'], ['traffic'], ['timeline'], ['diff'], ['show', '1']]) {
   test(`a folder and a pattern mean their files to kafka-dissect ${command.join(' ')}`, async (t) => {
     const folder = folderOf(t, { 'a.pcap': encrypted, 'b.pcap': readFileSync(SMALL), keys });
     const expected = await runCli([...command, '-q', '--keylog', join(folder, 'keys'), join(folder, 'a.pcap'), join(folder, 'b.pcap')]);

@@ -36,6 +36,13 @@ const commands: readonly (readonly string[])[] = [
   ['summary', '-f', 'table'],
   ['timeline', '-f', 'ndjson'],
   ['timeline', '-f', 'table'],
+  ['describe', '-f', 'ndjson'],
+  ...[[], ['--topic', 'orders'], ['--client-id', 'terraform-provider'], ['--resource', 'broker:1']].map((subject) => [
+    'describe',
+    '-f',
+    'markdown',
+    ...subject,
+  ]),
   ['show', '789', '-f', 'tree'],
   ['show', '789', '-f', 'ndjson'],
 ];

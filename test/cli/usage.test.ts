@@ -68,7 +68,7 @@ test('--help explains every option, below the examples', async (t) => {
 });
 
 test('-h fits on a terminal of 24 lines of 80 columns, for every command', async (t) => {
-  for (const command of ['', 'summary', 'traffic', 'timeline', 'diff', 'show', 'explain', 'schema', 'completion']) {
+  for (const command of ['', 'summary', 'describe', 'traffic', 'timeline', 'diff', 'show', 'explain', 'schema', 'completion']) {
     const { code, stdout, stderr } = await runCli([...(command === '' ? [] : [command]), '-h']);
     t.is(code, 0, stderr);
     const lines = stdout.trimEnd().split('\n');

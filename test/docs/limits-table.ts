@@ -28,6 +28,11 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
   ],
   [count(limits.MAX_CLIENTS), 'Clients', 'The oldest are dropped from the analysis.'],
   [count(limits.MAX_PARTITION_STATES), 'Partitions with a known leader and ISR', 'The oldest are dropped from the analysis.'],
+  [
+    `${count(limits.MAX_INSPECTED_RECORDS)}, or ${mebibytes(limits.MAX_INSPECTED_BYTES)}`,
+    'Records whose keys and values `describe` counts',
+    'The page says that it counted the first ones.',
+  ],
   [mebibytes(limits.MAX_TRACE_BYTES), 'Memory for a trace', 'The trace ends early. Select fewer clients or a shorter time.'],
   [count(limits.MAX_PAGE_EXCHANGES), 'Exchanges in an HTML report', 'The report keeps a sample.'],
   [mebibytes(limits.MAX_PASTE_BYTES), 'Input of `decode`', 'It is refused.'],

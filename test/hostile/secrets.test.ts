@@ -93,6 +93,10 @@ const modes: readonly (readonly string[])[] = [
   ['summary', '-f', 'table'],
   ['timeline', '-f', 'ndjson', '--resource', 'broker:1'],
   ['timeline', '-f', 'table', '--resource', 'broker:1'],
+  ['describe', '-f', 'ndjson'],
+  ['describe', '-f', 'table', '--full'],
+  ['describe', '-f', 'table', '--full', '--resource', 'broker:1'],
+  ['describe', '-f', 'table', '--full', '--client', '0.0.0.0/0'],
   ['show', '1', '-f', 'ndjson'],
   ['show', '2', '-f', 'tree', '--api', 'all'],
 ];

@@ -93,6 +93,13 @@ const modes: readonly (readonly string[])[] = [
   ['summary', '-f', 'table', '--redact'],
   ['timeline', '-f', 'ndjson'],
   ['timeline', '-f', 'table'],
+  ['describe', '-f', 'ndjson'],
+  ...[[], ['--topic', 'topic*'], ['--client-id', 'adm*'], ['--resource', 'broker:1']].map((subject) => [
+    'describe',
+    '-f',
+    'table',
+    ...subject,
+  ]),
   ['show', '1', '-f', 'tree'],
   ['show', '1', '-f', 'ndjson'],
 ];

@@ -65,6 +65,7 @@ for (const { name, title, write } of worstForAnswers) {
     const path = join(scratchFolder(t), name);
     write(path);
     await assertBounded(t, ['summary', '-f', 'ndjson', path], [0]);
+    await assertBounded(t, ['describe', '-f', 'table', path], [0]);
     await assertBounded(t, ['timeline', '-f', 'ndjson', '--key', '*', path], [0]);
     // There may be nothing to compare, which is a usage error.
     await assertBounded(t, ['diff', '-f', 'ndjson', path, path], [0, 2]);

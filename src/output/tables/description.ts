@@ -1,3 +1,4 @@
+import { GAP, NARROWEST } from './layout.ts';
 import { many } from '../../base/text/quantities.ts';
 import type { Description, Section } from '../../contract/description.ts';
 import type { Message } from '../../contract/message.ts';
@@ -92,7 +93,9 @@ function sectionText(
   const omitted = omittedLines + rows.length - rowCount + facts.length - factCount;
   const notes = [note && view.text(note), omitted > 0 && `${many(omitted, 'more line')} with --full`];
   const lines = facts.slice(0, factCount).map((fact) => printer.indented(cells.plain(view.text(fact))));
+  const mostColumns = Math.floor((printer.width ?? Number.POSITIVE_INFINITY) / (NARROWEST + GAP));
+  const fitting = columns.map((column, at) => ({ ...column, isExtra: at >= mostColumns || (column.isExtra === true && Number.isFinite(view.lines)) }));
   const heading = { title, note: notes.filter(Boolean).join('; ') };
   const shown = rows.filter((row) => kept.has(row)).map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));
-  return (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns, prose, rows: shown })) + lines.join('');
+  return (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns: fitting, prose, rows: shown })) + lines.join('');
 }

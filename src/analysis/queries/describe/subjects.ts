@@ -113,9 +113,10 @@ export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Sub
   }
   const names = [...topics.map(({ name }) => `topic ${name}`), ...groups.map(({ id }) => `group ${id}`)];
   if (new Set([...names, ...brokers.map((broker) => broker.nodeId ?? broker)]).size !== 1) return null;
+  const byCluster = (one: Topic | Group | Broker, other: Topic | Group | Broker) => ((one.clusterId ?? '') < (other.clusterId ?? '') ? -1 : 1);
   return [
-    ...topics.map((topic) => ({ ...NO_SUBJECTS, topics: [topic] })),
-    ...groups.map((group) => ({ ...NO_SUBJECTS, groups: [group] })),
-    ...brokers.map((broker) => ({ ...NO_SUBJECTS, brokers: [broker] })),
+    ...topics.toSorted(byCluster).map((topic) => ({ ...NO_SUBJECTS, topics: [topic] })),
+    ...groups.toSorted(byCluster).map((group) => ({ ...NO_SUBJECTS, groups: [group] })),
+    ...brokers.toSorted(byCluster).map((broker) => ({ ...NO_SUBJECTS, brokers: [broker] })),
   ];
 }

@@ -1,0 +1,49 @@
+import { gzipSync } from 'node:zlib';
+import test from 'ava';
+import { MAX_API_USAGES, MAX_INSPECTED_BYTES, MAX_INSPECTED_RECORDS, MAX_PARTITION_DETAILS } from '../../../src/limits.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { changed, heartbeat, listOffsets, range } from '../group-lab.ts';
+import { apiVersions, captureOf } from '../lab.ts';
+import { batch, produce } from '../traffic-lab.ts';
+import { pageOf, textOf } from './page.ts';
+
+const HEADER_BYTES = 61;
+const GZIP = 1;
+
+function compressed(records: number, valueBytes: number): Buffer {
+  const plain = batch(records, { valueBytes, attributes: GZIP });
+  const packed = Buffer.concat([plain.subarray(0, HEADER_BYTES), gzipSync(plain.subarray(HEADER_BYTES))]);
+  packed.writeInt32BE(packed.length - 12, 8);
+  return packed;
+}
+
+const VALUE_BYTES = 2 ** 18;
+const inspections = [
+  ['records', MAX_INSPECTED_RECORDS, 10_000, 1],
+  ['bytes', MAX_INSPECTED_BYTES / VALUE_BYTES, 8, VALUE_BYTES],
+] as const;
+
+for (const [what, most, perBatch, valueBytes] of inspections) {
+  test.serial(`keys and values are counted up to a number of ${what}, and the page says so`, async (t) => {
+    const records = [compressed(perBatch, valueBytes)];
+    const script = range(most / perBatch + 1).map((index) => produce(index, { 'orders-0': { baseOffset: index * perBatch, records } }));
+    const page = await pageOf(['--topic', 'orders'], scratchFile(t, 'a.pcap', captureOf({ script })));
+    t.regex(textOf(page, 'Keys and values'), new RegExp(`of the first ${most.toLocaleString('en-US')} records written`));
+  });
+}
+
+test.serial('the offsets of too many partitions are dropped and reported', async (t) => {
+  const one = { currentLeaderEpoch: -1, timestamp: -2, errorCode: 0, offset: 0, leaderEpoch: 0 };
+  const topics = [{ name: 'orders', partitions: range(MAX_PARTITION_DETAILS + 1).map((partitionIndex) => ({ ...one, partitionIndex })) }];
+  const file = scratchFile(t, 'a.pcap', captureOf({ script: [changed(listOffsets(0, -2, 0), { topics }, { topics })] }));
+  t.regex((await runCli(['describe', '--topic', 'orders', file])).stderr, /a limit was reached, and 1 details of partitions were dropped/);
+});
+
+test.serial('the requests of too many clients are dropped and reported', async (t) => {
+  const script = range(MAX_API_USAGES / 2 + 1).flatMap((index) =>
+    [apiVersions(index / 100, 'a', '1'), heartbeat(index / 100 + 0.005)].map((each) => ({ ...each, clientId: `c${index}` })),
+  );
+  const { stderr } = await runCli(['describe', '-f', 'table', scratchFile(t, 'a.pcap', captureOf({ script }))]);
+  t.regex(stderr, /a limit was reached, and 2 counts of requests were dropped/);
+});
