@@ -247,7 +247,7 @@ test.serial('loggers are folded under the nearest ancestor with their level', as
     metadata(0, [[1, '10.0.0.1', 9092]]),
     describe(
       1,
-      'broker_logger:1',
+      'logger:1',
       Object.entries(levels).map(([key, value]) => set(key, value, 6)),
     ),
   ];
