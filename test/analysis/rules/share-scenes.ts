@@ -4,6 +4,7 @@ import { describe, type ScriptedExchange } from '../lab.ts';
 import {
   ACCEPT,
   archive,
+  describeShareOffsets,
   INVALID_RECORD_STATE,
   REJECT,
   RELEASE,
@@ -15,6 +16,7 @@ import {
   withEpoch,
   worker,
 } from '../share-lab.ts';
+import { topicNames } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
 const other = (clientId: string, ...script: ScriptedExchange[]) => connectionOnPort(clientId, 10 + clientId.length, script);
@@ -39,6 +41,9 @@ const expiryNearMisses = {
   'not where the capture lacks a request': [worker(1, acquires, withEpoch(2, shareFetch(3))), takesOver(30)],
   'not a new leader, which keeps the delivery count': [worker(1, acquires), takesOver(30, 1)],
 };
+
+const reports = (from: number, to: number) =>
+  other('ops', topicNames(0, 'orders'), describeShareOffsets(1, 0, from), describeShareOffsets(41, 9, to));
 
 const before = other('writer', writes(0.5, 0));
 const joins = (memberEpoch: number) => other('worker-1', shareJoin(1, memberEpoch));
@@ -121,6 +126,14 @@ export const shareScenes: readonly Scene[] = [
     script: /not acknowledge 6 records .* delivered 6 of them again\. It refused 4 late acknowledgements\./,
     also: ['request-refused'],
     nearMiss: [worker(1, acquires, shareAcknowledge(5, { acknowledges: [0, 9, ACCEPT], acknowledgeErrorCode: INVALID_RECORD_STATE }))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'the lag that a broker reports for a share group; not a small change of a large lag',
+    trigger: [reports(270, 530)],
+    script:
+      'notice: The lag of share group "workers" on topic "orders" grew to 530 records | The broker reported a lag of 270 records for share group "workers" in partition 0 of topic "orders". After 40 s it reported 530.',
+    nearMiss: [reports(5000, 5260)],
   },
   {
     code: 'began-at-end',

@@ -2,6 +2,7 @@ import test from 'ava';
 import { type FilterOptions, trace, traffic } from '../../../src/index.ts';
 import { connectionOnPort } from '../group-lab.ts';
 import { captureOf, type ScriptedExchange, timeAt } from '../lab.ts';
+import { findingsIn } from '../rules/scene.ts';
 import {
   ACCEPT,
   describeShareOffsets,
@@ -75,3 +76,12 @@ for (const [about, [script, expected]] of Object.entries(traced)) {
     t.regex(rows.map((row) => (row.type === 'step' ? row.text : '')).join('\n'), expected);
   });
 }
+
+test('an expired lock explains the refusal of a late acknowledgement', async (t) => {
+  const late = shareAcknowledge(20, { acknowledges: [0, 4, ACCEPT], acknowledgeErrorCode: INVALID_RECORD_STATE });
+  const findings = await findingsIn([worker(1, shareFetch(1, { acquires: [0, 4, 1] }), late)]);
+  t.like(findings, [
+    { code: 'lock-expired', id: 'f1' },
+    { code: 'request-refused', causedBy: 'f1' },
+  ]);
+});
