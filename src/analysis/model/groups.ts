@@ -139,7 +139,7 @@ export class Groups extends PerClusterStore {
    * a consumer group.
    */
   consumes({ groupId, latest: { client, server } }: Member, topic: string | null): void {
-    this.#onlyGroup.set(server, client, null);
+    if (this.#onlyGroup.get(server, client) !== null) this.#onlyGroup.set(server, client, null);
     if (topic === null) return;
     const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ topic, groupId, server }));
     if (subscription.groupId !== groupId) subscription.groupId = null;
