@@ -18,9 +18,10 @@ import {
   range,
   streamsEpoch,
 } from '../group-lab.ts';
-import { captureOf, type ScriptedConnection, timeAt } from '../lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 import { asStatic, rejoin, synced } from '../rebalance-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
+import { idOf } from '../traffic-lab.ts';
 
 async function rebalancesIn(connections: readonly ScriptedConnection[], settings: Parameters<typeof summary>[1] = {}) {
   return (await summary(captureOf(...connections), settings)).filter((row) => row.type === 'rebalance');
@@ -111,6 +112,27 @@ test('the tasks of a Streams member are listed as at most 10,000 partitions', as
     return row?.members[0]?.assignment?.[0]?.partitions.length;
   };
   t.deepEqual([await lengthOf(10_000), await lengthOf(10_001)], [10_000, undefined]);
+});
+
+test('a missing source topic is the cause of Metadata errors, and the internal topics that wait for it are not reported', async (t) => {
+  const topics = ['counts', 'orders'].map((name) => ({
+    errorCode: 3,
+    name,
+    topicId: idOf(name),
+    isInternal: false,
+    partitions: [],
+    topicAuthorizedOperations: 0,
+  }));
+  const asks = range(10).map((n) => changed(leaders(1 + n, 1), {}, { topics }));
+  const titlesWith = async (...heartbeats: ScriptedExchange[]) => {
+    const findings = await findingsIn([connectionOnPort('app', 0, heartbeats), connectionOnPort('app', 1, asks)]);
+    return findings.map(({ title }) => title);
+  };
+  t.deepEqual(await titlesWith(streamsEpoch(0, 'a', 0, 1, { tasks: [], status: 1 }), streamsEpoch(10, 'a', 1, 1, { status: 1 })), [
+    'Streams group "billing" got no tasks because a source topic is missing',
+    'Metadata for topic "orders" failed with UNKNOWN_TOPIC_OR_PARTITION',
+  ]);
+  t.regex((await titlesWith(heartbeat(0))).join(), /"counts"/);
 });
 
 test('the members of a share group have subscriptions and assignments', async (t) => {
