@@ -7,6 +7,10 @@
 /** An array with at least one item. */
 export type NonEmpty<Item> = [Item, ...Item[]];
 
+export function isNonEmpty<Item>(items: Item[]): items is NonEmpty<Item> {
+  return items.length > 0;
+}
+
 /** Groups items by key, like `Map.groupBy` in Node 21 and later. */
 export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, NonEmpty<Item>> {
   const groups = new Map<Key, NonEmpty<Item>>();

@@ -50,6 +50,18 @@ export function brokerWithId(cluster: Cluster, nodeId: number, seenAt: Server): 
   return interned(nodes(cluster), `${nodeId} ${clusterId}`, () => ({ nodeId, clusterId, servers: [] }));
 }
 
+/** The addresses that one Metadata response advertised for several brokers. */
+export function sharedAddressesOf(cluster: Cluster) {
+  return Array.from(cluster.bootstraps.sharedAddresses.values(), ({ address, nodeIds, origin }) => {
+    return { address, origin, brokers: nodeIds.map((nodeId) => brokerWithId(cluster, nodeId, origin.server)) };
+  });
+}
+
+/** The brokers whose own configs a server returned. */
+export function brokersDescribedAt(cluster: Cluster, server: Server): Broker[] {
+  return (cluster.bootstraps.brokersAt.get(server)?.ids ?? []).map(({ id }) => brokerWithId(cluster, Number(id), server));
+}
+
 /** Whether a broker advertises this server. False if the broker is only inferred from the requests that the server handled. */
 export function isAdvertised({ brokers }: Cluster, server: Server): boolean {
   return brokers.of(server).nodeId !== null;

@@ -6,6 +6,7 @@ import { isAfter } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { AtServer, Server } from '../model/server.ts';
+import { type Broker, brokerAt } from './brokers.ts';
 import { serverAt } from './servers.ts';
 
 interface Endpoints {
@@ -31,7 +32,7 @@ export type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
 export type Outcome = 'refused' | 'unanswered' | `closed-by-${Side}` | 'reset-by-network' | 'open';
 
 /** A TCP connection, whatever it speaks. */
-export type Connection = Resolved<ConnectionFacts> & { readonly outcome: Outcome };
+export type Connection = Resolved<ConnectionFacts> & { readonly outcome: Outcome; readonly broker: Broker };
 export type Stall = Resolved<StallFacts>;
 
 /** SSH, HTTP and HTTPS. */
@@ -102,7 +103,8 @@ export const tcpConnections = derived((cluster): Connection[] =>
 );
 
 function connectionFrom(cluster: Cluster, facts: ConnectionFacts): Connection {
-  return Object.assign(resolved(cluster, facts), { outcome: outcomeOf(facts) });
+  const known = resolved(cluster, facts);
+  return Object.assign(known, { outcome: outcomeOf(facts), broker: brokerAt(cluster, known.server) });
 }
 
 function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts): Outcome {

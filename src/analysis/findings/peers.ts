@@ -79,13 +79,8 @@ export function comparedWithPeer<Candidate>(
   const failing = spans.length > 0 ? spanOf(spans) : undefined;
   // Choose the most similar peer: whatever it has in common with the failed attempts can't be the reason for their failure.
   const { peer, when, differences } = peers
-    .map((each) => ({
-      peer: each,
-      when: timeOf(each.span, failing),
-      differences: differencesOf(each, common),
-      unknown: countUnknownTraits(each, common),
-    }))
-    .reduce((best, other) => (distanceOf(other) < distanceOf(best) ? other : best));
+    .map((each) => comparisonOf(each, common, timeOf(each.span, failing)))
+    .reduce((best, other) => (other.distance < best.distance ? other : best));
   const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);
   const [own, theirs] = [differences.map((each) => each.own), differences.map((each) => each.theirs)];
   return [
@@ -99,11 +94,17 @@ function distinct(values: readonly (Message | null | undefined)[]): (Message | n
   return [...new Map(values.map((value) => [value && messageText(value), value ?? null])).values()];
 }
 
-function differencesOf(peer: Attempt, common: readonly (Message | null)[]): { own: Message; theirs: Message }[] {
-  return traits.flatMap((trait, at) => {
+/**
+ * `distance` says how poorly a peer compares; lower is better. A concurrent peer always beats one from another time, since the cluster may
+ * have changed in between. A trait that is unknown only for the peer costs more than a difference, because it is less informative.
+ */
+function comparisonOf(peer: Attempt, common: readonly (Message | null)[], when: When) {
+  const differences = traits.flatMap((trait, at) => {
     const [own, theirs] = [common[at], trait(peer)];
     return own && theirs && messageText(own) !== messageText(theirs) ? [{ own, theirs }] : [];
   });
+  const unknown = traits.filter((trait, at) => common[at] && !trait(peer)).length;
+  return { peer, when, differences, distance: differences.length + 2 * unknown + (when === null ? 0 : 2 * traits.length + 1) };
 }
 
 type When = 'before the first failure' | 'after the last failure' | null;
@@ -113,19 +114,6 @@ function timeOf(peer: Span | undefined, failing: Span | undefined): When {
   if (peer === undefined || failing === undefined) return null;
   if (isAfter(failing.first, peer.last)) return 'before the first failure';
   return isAfter(peer.first, failing.last) ? 'after the last failure' : null;
-}
-
-/** The number of traits that are known for the failed attempts but unknown for the peer. */
-function countUnknownTraits(peer: Attempt, common: readonly (Message | null)[]): number {
-  return traits.filter((trait, at) => common[at] && !trait(peer)).length;
-}
-
-/**
- * How poorly a peer compares; lower is better. A concurrent peer always beats one from another time, since the cluster may have changed in
- * between. An unknown trait costs more than a difference, because it is less informative.
- */
-function distanceOf({ when, differences, unknown }: { when: When; differences: readonly unknown[]; unknown: number }): number {
-  return differences.length + 2 * unknown + (when === null ? 0 : 2 * traits.length + 1);
 }
 
 function nameOf({ client, host }: Attempt, withHost: boolean): Message {

@@ -113,14 +113,17 @@ export function aboutResource(resource: AnyResource): Pick<Finding, 'resourceTyp
   return { resourceTypeName: typeName, resourceName: name };
 }
 
-/** What a rule must say of a finding that is built from requests, and what it may say differently. */
-type OwnFields = Pick<Finding, 'title' | 'text'> & Partial<Finding> & { readonly resource?: AnyResource };
+/** What a rule must say of a finding whose other fields shared code fills in, and what it may say differently. */
+export type OwnFields = Pick<Finding, 'title' | 'text'> & Partial<Finding>;
 
 /**
  * A finding about requests. Unless `fields` say otherwise, it counts them, lasts as long as they do, is about their clients, names the
  * sender of the first, and suggests a command that lists requests like the first.
  */
-export function findingFrom(origins: readonly Origin[], { resource, about, ...fields }: OwnFields): Finding {
+export function findingFrom(
+  origins: readonly Origin[],
+  { resource, about, ...fields }: OwnFields & { readonly resource?: AnyResource },
+): Finding {
   const first = origins[0] as Origin;
   return {
     count: origins.length,

@@ -53,6 +53,21 @@ export function resource(typeName: string, name: string): Message {
   return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? node(name) : typed(kind, name)}`;
 }
 
+/** `host 10.0.0.9`, `hosts 10.0.0.8 and 10.0.0.9` */
+export function hosts(all: readonly string[]): Message {
+  return message`${plural(all.length, 'host')} ${listed(all.map(host))}`;
+}
+
+/** For titles: `host 10.0.0.9`, `3 hosts` */
+export function hostsInBrief(all: readonly string[]): Message {
+  return all.length === 1 ? hosts(all) : counted(all.length, 'host');
+}
+
+/** `client "a"`, `clients "a" and "b"`, without their hosts. */
+export function clientIds(ids: readonly (string | null)[]): Message {
+  return message`${plural(ids.length, 'client')} ${listed(ids.map(clientId))}`;
+}
+
 /** `client "till"`. Adds the host if the id is missing or a library default: `client "rdkafka" on 10.0.0.8`. */
 export function client({ id, host: address }: Pick<Client, 'id' | 'host'>): Message {
   if (!id) return message`a client without an id on ${host(address)}`;
@@ -68,11 +83,11 @@ export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>)
 export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
   const byId = [...indexed(all, ({ id }) => id).values()];
   const names = byId.map((same) => {
-    const hosts = unique(same, (each) => each.host).map(host);
+    const addresses = unique(same, (each) => each.host).map(host);
     const { id } = same[0];
-    const where = hosts.length > 2 ? message`${hosts.length} hosts` : listed(hosts);
+    const where = addresses.length > 2 ? message`${addresses.length} hosts` : listed(addresses);
     if (!id) return message`(no id) on ${where}`;
-    return DEFAULT_ID.test(id) || (hosts.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
+    return DEFAULT_ID.test(id) || (addresses.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
   });
   return message`${plural(byId.length, 'client')} ${listed(names)}`;
 }
@@ -99,13 +114,8 @@ export function firstAndCount(first: Message, count: number, noun: string): Mess
 }
 
 /** Who changed something: `client "terraform" (User:ops)`. A client can choose any id, so the principal is added whenever it is known. */
-export function actor({
-  client: sender,
-  principal: name,
-}: {
-  readonly client: Pick<Client, 'id' | 'host'>;
-  readonly principal: string | null;
-}): Message {
+export function actor(origin: { readonly client: Pick<Client, 'id' | 'host'>; readonly principal: string | null }): Message {
+  const { client: sender, principal: name } = origin;
   const isKnown = name !== null && name !== 'User:ANONYMOUS';
   return isKnown ? message`${client(sender)} (${typed('principal', name, safeName(name))})` : client(sender);
 }

@@ -115,13 +115,11 @@ const capturedSpans = derived((cluster) => {
   const { captureSpans } = cluster.connections;
   const ifWithinAnother = (at: PacketPosition) =>
     captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
-  const spans = Array.from(
-    indexed(tcpConnections(cluster), ({ server }) => server),
-    ([server, connections]) => {
-      const seen = spanOf(connections);
-      const { first, last } = spanOf([seen, captureSpans[seen.first.capture] ?? seen, captureSpans[seen.last.capture] ?? seen]);
-      return [server, { first: ifWithinAnother(first), last: ifWithinAnother(last) }] as const;
-    },
-  );
-  return new Map(spans);
+  const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
+  for (const [server, connections] of indexed(tcpConnections(cluster), (each) => each.server)) {
+    const seen = spanOf(connections);
+    const { first, last } = spanOf([seen, captureSpans[seen.first.capture] ?? seen, captureSpans[seen.last.capture] ?? seen]);
+    spans.set(server, { first: ifWithinAnother(first), last: ifWithinAnother(last) });
+  }
+  return spans;
 });

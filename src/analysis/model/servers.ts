@@ -86,7 +86,7 @@ export class Servers extends PerClusterStore {
   responded(server: Server, apiKey: number, at: PacketPosition): ServerState {
     const state = this.ensure(server);
     const pause = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
-    if (pause >= SILENCE_MILLIS) this.#silences.push({ server, from: state.lastResponse, to: at, lastProduce: state.lastProduce });
+    if (pause >= SILENCE_MILLIS) this.#silences.push(silenceOf(state, at));
     if (pause > 0) state.lastResponse = at;
     if (apiKey === PRODUCE) state.lastProduce = at;
     state.apis.add(apiKey);
@@ -110,18 +110,17 @@ export class Servers extends PerClusterStore {
    * Periods in which a server sent no response on any connection, whether or not a request was pending. In order of time for each server.
    */
   silences(): Silence[] {
-    const open = [...this.states.values()].map(({ server, lastResponse, lastProduce }) => ({
-      server,
-      from: lastResponse,
-      to: null,
-      lastProduce,
-    }));
+    const open = Array.from(this.states.values(), (state) => silenceOf(state, null));
     return [...this.#silences.values(), ...open];
   }
 
   followerSilences(): Readonly<FollowerSilence>[] {
     return [...this.#followerSilences.values(), ...this.#sinceLastFetch.values()];
   }
+}
+
+function silenceOf({ server, lastResponse, lastProduce }: ServerState, to: PacketPosition | null): Silence {
+  return { server, from: lastResponse, to, lastProduce };
 }
 
 function newState(server: Server): ServerState {

@@ -5,10 +5,9 @@ import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isAfter } from '../instants.ts';
 import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';
+import { heldApis } from './connections.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
-/** Brokers delay these responses on purpose: until records arrive, or until the other members of the group have joined. */
-const heldApis = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 /** The schemas of these APIs name the controller as their only listener. */
 const controllerApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerRegistration', 'BrokerHeartbeat');
 

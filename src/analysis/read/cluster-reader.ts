@@ -8,7 +8,7 @@ import type { Call, Closing, KafkaConnection, RequestHead } from '../../pipeline
 import type { ForeignProtocol } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
-import { PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
+import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { apiSet } from '../../protocol/schema/api-set.ts';
 import { elapsed } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -95,7 +95,6 @@ export class ClusterReader implements TrafficObserver {
 
   call(call: Call): void {
     const session = this.#sessions.of(call.connection);
-    if (call.response !== null && !preLoginApis.has(call.apiKey)) session.isServed = true;
     const isChosen = this.#matcher?.chooseCall(call);
     const reads = this.#hooksOf(call.connection).call;
     for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#cluster);

@@ -15,7 +15,7 @@ const LARGE_BYTES = 2048;
 const LISTED_TOPICS = 4;
 
 /** The responses of these APIs wait for records or for other group members, for as long as the request allows. */
-const heldApis = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
+export const heldApis = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 /** Coordinators respond once their log is replicated (`CoordinatorRuntime`, `TransactionStateManager`). */
 const replicatedApis = apiKeysOf(
   ...[

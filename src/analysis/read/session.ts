@@ -20,7 +20,6 @@ export class Session {
   clientId: Uint8Array | null = null;
   /** Bytes were missing before the first response that needs a login, so a SASL exchange may have been missed. */
   #mayHaveMissed = false;
-  isServed = false;
   hasRequest = false;
   hasGap = false;
   /** The open hole, from when bytes go missing until the next complete exchange. */
@@ -66,6 +65,10 @@ export class Session {
     this.connection = connection;
     this.server = server;
     this.clientHost = clientHostOf(connection);
+  }
+
+  get isServed(): boolean {
+    return this.connection.isServed === true;
   }
 
   /** The capture shows that the client did not use SASL. */

@@ -36,7 +36,6 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
     else if (!tookPart(stated, related, matched)) continue;
     for (let each: Linked | null = linked; each !== null; each = each.cause) kept.add(each);
   }
-  scope.hiddenProblems = all.filter((each) => each.cause === null && each.finding.harm && !kept.has(each)).length;
   return kept;
 }
 
@@ -46,14 +45,8 @@ function endOf({ first, last, until, harm }: Finding): PacketTime | null {
   return [until ?? null, waitEnd].reduce<PacketTime | null>((end, other) => (elapsed(end, other) > 0 ? other : end), last);
 }
 
-function verdictsOn(
-  { first, proof, principal }: Finding,
-  stated: Names,
-  related: Names,
-  matched: Names,
-  scope: Scope,
-  filter: Filter,
-): Verdict[] {
+function verdictsOn(finding: Finding, stated: Names, related: Names, matched: Names, scope: Scope, filter: Filter): Verdict[] {
+  const { first, proof, principal } = finding;
   const { head, error, options } = filter;
   const verdict = (isMet: boolean, isStated: boolean): Verdict => (isMet ? 'yes' : isStated ? 'no' : 'open');
   const verdicts: Verdict[] = [];
@@ -62,13 +55,8 @@ function verdictsOn(
     const isStated = stated.allResources().some(({ type }) => filter.asksFor(type));
     verdicts.push(verdict(isMet, isStated));
   }
-  if (options.key !== undefined)
-    verdicts.push(
-      verdict(
-        some(related.keys, (key) => filter.key(key)),
-        stated.keys.size > 0,
-      ),
-    );
+  const hasKey = (key: string) => filter.key(key);
+  if (options.key !== undefined) verdicts.push(verdict(some(related.keys, hasKey), stated.keys.size > 0));
   if ([first, proof].some((at) => at && scope.hasPacket(at))) return verdicts;
   if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
   if (head.principal) {

@@ -1,6 +1,7 @@
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import { Group } from '../entities/groups.ts';
+import { interned } from '../entities/interned.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Finding, Subject } from '../findings/rule.ts';
 import type { PrioritizedEntry } from '../model/bounded.ts';
@@ -20,9 +21,7 @@ export class Names {
   readonly resources = new Map<number, Set<string>>();
 
   of(type: number): Set<string> {
-    const names = this.resources.get(type) ?? new Set();
-    this.resources.set(type, names);
-    return names;
+    return interned(this.resources, type, () => new Set());
   }
 
   add(resource: NonNullable<PrioritizedEntry['resource']>): void {
@@ -45,31 +44,20 @@ export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>):
 
 /** The names that a finding is about. A filter for a different name of the same kind excludes the finding. */
 export function statedNames({ about, clientId, resourceTypeName, resourceName }: Finding): Names {
-  const {
-    brokers = [],
-    servers = [],
-    topics = [],
-    groups = [],
-    clients = [],
-    hosts = [],
-    resources = [],
-    errors = [],
-    configKeys = [],
-  } = about;
   const names = new Names();
-  for (const { nodeId, servers } of brokers) {
+  for (const { nodeId, servers } of about.brokers ?? []) {
     if (nodeId !== null) names.of(BROKER).add(String(nodeId));
     else for (const server of servers) names.servers.add(server);
   }
-  for (const server of servers) names.servers.add(server);
-  for (const { name } of topics) names.of(TOPIC).add(name);
-  for (const { id } of groups) names.of(GROUP).add(id);
-  for (const { id } of clients) names.clientIds.add(id);
+  for (const server of about.servers ?? []) names.servers.add(server);
+  for (const { name } of about.topics ?? []) names.of(TOPIC).add(name);
+  for (const { id } of about.groups ?? []) names.of(GROUP).add(id);
+  for (const { id } of about.clients ?? []) names.clientIds.add(id);
   for (const id of about.clientIds ?? []) names.clientIds.add(id);
-  for (const host of hosts) names.clients.add(host);
-  for (const resource of resources) names.add(resource);
-  for (const code of errors) names.errors.add(code);
-  for (const key of configKeys) names.keys.add(key);
+  for (const host of about.hosts ?? []) names.clients.add(host);
+  for (const resource of about.resources ?? []) names.add(resource);
+  for (const code of about.errors ?? []) names.errors.add(code);
+  for (const key of about.configKeys ?? []) names.keys.add(key);
   if (clientId !== undefined) names.clientIds.add(clientId);
   if (resourceTypeName && typeof resourceName === 'string') names.add({ typeName: resourceTypeName, name: resourceName });
   return names;

@@ -53,8 +53,6 @@ export class Scope {
   readonly slowRequests = new WeakMap<PacketTime, PacketTime>();
   /** The first packet that has a timestamp. Offsets such as `+30s` count from it. */
   start: PacketPosition | null = null;
-  /** How many problems the filter left out in the last call of `chosenFindings`. */
-  hiddenProblems = 0;
 
   constructor(filter: Filter | null) {
     this.filter = filter;

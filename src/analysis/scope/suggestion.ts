@@ -46,12 +46,8 @@ export function suggestion(finding: Finding, scope: Scope): Command | null {
       const apis = [...new Set(evidence.apis)];
       const names = apis.map((apiKey) => apiNames.get(apiKey));
       const command = ['-f', 'line', '--api', names.length === 0 || names.includes(undefined) ? 'all' : names.join()];
-      return commandOf(command, own, [
-        ...widthOf(evidence),
-        ...topicOf(finding, apis, scope),
-        ...filters,
-        ...timeOf(finding, evidence, scope),
-      ]);
+      const added = [...widthOf(evidence), ...topicOf(finding, apis, scope), ...filters, ...timeOf(finding, evidence, scope)];
+      return commandOf(command, own, added);
     }
     case 'trace':
       return commandOf(['trace'], own, [...filters, ...timeOf(finding, evidence, scope)]);
@@ -69,16 +65,8 @@ function commandOf(command: readonly string[], own: readonly OptionWords[], adde
   return { words: command, options: [...own, ...withoutOptions(added, own)] };
 }
 
-function selectionWords({
-  clients = [],
-  host,
-  server,
-  resource,
-  configKey,
-  errors = [],
-  isUnanswered,
-  slowerThanSeconds,
-}: Evidence): OptionWords[] {
+function selectionWords(evidence: Evidence): OptionWords[] {
+  const { clients = [], host, server, resource, configKey, errors = [], isUnanswered, slowerThanSeconds } = evidence;
   const [id, ...otherIds] = new Set(clients.map((client) => client.id));
   return filterWords({
     clientId: Boolean(id) && otherIds.length === 0 && exactPattern(id ?? ''),

@@ -7,7 +7,6 @@ import type { Reason } from '../../pipeline/kafka/exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiKeysOf, apiNames, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
-import { apiSet } from '../../protocol/schema/api-set.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
 import { type Entry, type MergeRule, mergeRules } from './step.ts';
@@ -38,18 +37,6 @@ const faults: ReadonlySet<Reason | null> = new Set([
   'not-answered-in-order',
   'malformed',
 ] as const);
-
-const routineApis = apiSet([
-  ...runApis,
-  ...lookupApis,
-  ...setupApis,
-  ...apiKeysOf('Produce', 'Fetch', 'ShareFetch', 'Metadata', 'SaslHandshake', 'SaslAuthenticate', 'InitProducerId', 'Envelope'),
-]);
-
-/** Whether every request of an API changes something. */
-export function isChangeApi(apiKey: number): boolean {
-  return !routineApis.has(apiKey);
-}
 
 /** Classifies an exchange: which other exchanges it can be folded with into one step, and which steps it ends. */
 export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer: Describer, clientKey: string): Entry {

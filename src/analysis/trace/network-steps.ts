@@ -116,14 +116,9 @@ function unreadEntries(facts: Connection): NetworkEntry[] {
   }
   const content = isEmpty ? 'no data' : isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
   const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${connectionsText(count)} (${content})`;
-  const entries =
-    isEmpty && (attempts === 0 || answer === null)
-      ? []
-      : [
-          attempts > 0
-            ? entry(facts, mergeRules.connect, first, first, opening)
-            : entry(facts, mergeRules.background, first, last, opening),
-        ];
+  const entries: NetworkEntry[] = [];
+  if (attempts === 0 && !isEmpty) entries.push(entry(facts, mergeRules.background, first, last, opening));
+  if (attempts > 0 && (!isEmpty || answer !== null)) entries.push(entry(facts, mergeRules.connect, first, first, opening));
   const when = unreadCloseMoment(facts);
   if (ended !== null)
     entries.push(entry(facts, mergeRules.close, ended, ended, (count) => joined(' ', closer, connectionsText(count), when)));

@@ -11,6 +11,7 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { brokerAt, hasSeveralClusters } from '../entities/brokers.ts';
 import { resolved } from '../entities/connections.ts';
+import { interned } from '../entities/interned.ts';
 import { serverAt } from '../entities/servers.ts';
 import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { lacksPackets } from '../inference/coverage.ts';
@@ -125,12 +126,9 @@ function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames):
   const { clientByStream, stoppedAt, scope } = tracer;
   const chosenHosts = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
   const clients = new Map<TracedClient | string, ClientSteps>();
-  for (const entry of networkEntries(
-    cluster,
-    packets,
-    Array.from(tracer.alerts.values(), (each) => resolved(cluster, each)),
-    (stream) => clientByStream[stream] !== undefined || cluster.network.forwarded.has(stream),
-  )) {
+  const alerts = tracer.alerts.map((each) => resolved(cluster, each));
+  const isRead = (stream: number) => clientByStream[stream] !== undefined || cluster.network.forwarded.has(stream);
+  for (const entry of networkEntries(cluster, packets, alerts, isRead)) {
     const { stream, client, server, first, last, mergeRule } = entry;
     if (stoppedAt !== null && isAfter(first, stoppedAt)) break;
     const connection = { stream, client, server, fromStart: false };
@@ -139,9 +137,7 @@ function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames):
     const clientId = owner?.client.id ?? null;
     const isRelated = owner ? owner.merger.steps.length > 0 : mergeRule.kind === 'error' && chosenHosts.has(host);
     if (!isRelated && !tracer.choosesAllOf(connection, clientId)) continue;
-    const known = clients.get(owner ?? host) ?? { client: { id: clientId, host }, merger: new StepMerger() };
-    clients.set(owner ?? host, known);
-    known.merger.add(entry);
+    interned(clients, owner ?? host, () => ({ client: { id: clientId, host }, merger: new StepMerger() })).merger.add(entry);
   }
   return clients.values();
 }

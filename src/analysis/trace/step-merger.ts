@@ -2,6 +2,7 @@ import { type Description, phraseText } from '../../phrases/description.ts';
 import { addTransfer } from '../../phrases/transfer.ts';
 import { hasRecords } from '../../phrases/transfer-text.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { interned } from '../entities/interned.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { addAborts } from './aborts.ts';
 import { BreakLevel, type Entry, type Step } from './step.ts';
@@ -109,8 +110,7 @@ export class StepMerger {
       wasAbandoned: false,
     };
     this.steps.push(step);
-    if (!this.#openSteps.has(apiKey)) this.#openSteps.set(apiKey, new Map());
-    this.#openSteps.get(apiKey)?.set(key, {
+    interned(this.#openSteps, apiKey, () => new Map()).set(key, {
       step,
       interruptions: [this.#lastInterruption(`level ${mergeRule.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
       round: before === undefined ? 1 : before.newEventCount === this.#newEventCount ? before.round + 1 : 2,
@@ -121,9 +121,7 @@ export class StepMerger {
   }
 
   #lastInterruption(name: string): Interruption {
-    const interruption = this.#lastInterruptions.get(name) ?? { at: null, next: null };
-    this.#lastInterruptions.set(name, interruption);
-    return interruption;
+    return interned(this.#lastInterruptions, name, () => ({ at: null, next: null }));
   }
 
   #interrupt(name: string, at: PacketPosition): void {

@@ -83,8 +83,6 @@ export class Conversation implements BufferOwner {
   readonly #budget: MemoryBudget;
   /** The memory of the pending requests, as last reported to the budget. */
   #counted = 0;
-  /** The broker has answered a request that needs a login, and the client has sent no SASL token since. */
-  #isServed = false;
 
   constructor(
     tcp: TcpConnection,
@@ -118,14 +116,14 @@ export class Conversation implements BufferOwner {
 
   /** Passes on a client's SASL token without a Kafka header. */
   token(bytes: Uint8Array, start: number, end: number, first: PacketPosition): void {
-    this.#isServed = false;
+    this.connection.isServed = false;
     this.options.logins?.token(this.connection, bytes.subarray(start, end));
     this.options.traffic?.token(this.connection, bytes, start, end, first);
   }
 
   /** Reports that bytes are missing from the capture, or were omitted from an extract. */
   bytesMissing(): void {
-    if (!this.#isServed) this.options.logins?.gap(this.connection);
+    if (!this.connection.isServed) this.options.logins?.gap(this.connection);
     this.options.traffic?.gap(this.connection);
   }
 
@@ -176,8 +174,8 @@ export class Conversation implements BufferOwner {
   /** A response ended with the packet `last`, or is incomplete because of `damage`. `frame` has its bytes if the exchange is wanted. */
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
-    if (!this.#isServed && !preLoginApis.has(request.apiKey)) {
-      this.#isServed = true;
+    if (!this.connection.isServed && !preLoginApis.has(request.apiKey)) {
+      this.connection.isServed = true;
       this.options.logins?.served(this.connection);
     }
     const waited = this.queueDelay.answered(request, response.first, last);
@@ -340,6 +338,7 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
     server: tcp.endpoint(opposite(client)),
     fromStart: tcp.opener !== null,
     principal: principalWithoutSasl(tcp),
+    isServed: false,
   };
   if (tcp.lifetime?.opened) connection.opened = tcp.lifetime.opened;
   if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;

@@ -34,6 +34,8 @@ export interface KafkaConnection extends ConnectionName {
    * the principal of a client without SASL, and a {@link LoginSink} updates it.
    */
   principal?: string | null;
+  /** The broker has answered a request that needs a login, and the client has sent no SASL token since. */
+  isServed?: boolean;
 }
 
 /** The principal that brokers give to a client that didn't authenticate. */

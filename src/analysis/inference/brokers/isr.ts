@@ -25,14 +25,7 @@ export interface OutOfSyncPeriod {
 export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
   Array.from(partitionHistories(cluster), ({ partition, states }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
-    return [...nodeIds].flatMap((nodeId) =>
-      periodsOf(nodeId, states).map((period) => ({
-        nodeId,
-        broker: brokerWithId(cluster, nodeId, period.state.server),
-        partition,
-        ...period,
-      })),
-    );
+    return [...nodeIds].flatMap((nodeId) => periodsOf(cluster, nodeId, partition, states));
   }).flat(),
 );
 
@@ -40,8 +33,8 @@ export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
  * The periods in which a node was out of the ISR. A replica that a reassignment adds doesn't count until it has been in the ISR once, and a
  * replica that a reassignment removes doesn't count at all.
  */
-function periodsOf(nodeId: number, states: readonly PartitionState[]) {
-  const periods: Pick<OutOfSyncPeriod, 'state' | 'before' | 'back'>[] = [];
+function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, states: readonly PartitionState[]): OutOfSyncPeriod[] {
+  const periods: OutOfSyncPeriod[] = [];
   const isInitialReplica = states.find(({ replicas }) => replicas.length > 0)?.replicas.includes(nodeId);
   for (const [index, state] of states.entries()) {
     const before = states[index - 1] ?? null;
@@ -49,7 +42,7 @@ function periodsOf(nodeId: number, states: readonly PartitionState[]) {
     if (state.isr.includes(nodeId)) {
       if (latest !== undefined) latest.back ??= state.since;
     } else if (before === null ? isInitialReplica : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)) {
-      periods.push({ state, before, back: null });
+      periods.push({ nodeId, broker: brokerWithId(cluster, nodeId, state.server), partition, state, before, back: null });
     }
   }
   return periods;

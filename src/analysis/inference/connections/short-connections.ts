@@ -1,8 +1,7 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { uint16 } from '../../../base/wire/bytes.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
-import type { Connection } from '../../entities/connections.ts';
-import { carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
+import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
@@ -51,11 +50,7 @@ const byEnding = derived((cluster) => {
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
 export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Connection>[] {
-  return (
-    byEnding(cluster)
-      .get(ending)
-      ?.map(([, group]) => group) ?? []
-  );
+  return (byEnding(cluster).get(ending) ?? []).map(([, group]) => group);
 }
 
 function outlives({ ended }: Connection, other: Connection | null): boolean {

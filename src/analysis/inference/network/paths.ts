@@ -77,9 +77,9 @@ export function pathsTo(cluster: Cluster, server: Server): readonly Path[] {
   return pathsByServer(cluster).get(server) ?? [];
 }
 
-/** The clients of the connections that stalled, as far as their requests could be decoded. */
-export function clientsOf({ network }: Cluster, stalls: readonly Stall[]): Client[] {
-  return [...new Set(stalls.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
+/** The clients of these connections, as far as their requests could be decoded. */
+export function clientsOf({ network }: Cluster, connections: readonly Pick<Stall, 'stream'>[]): Client[] {
+  return [...new Set(connections.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
 }
 
 function reversed({ client, server, toServer, toClient, episodes, ...rest }: PathFacts): PathFacts {

@@ -1,9 +1,9 @@
 import type { NonEmpty } from '../../../base/collections.ts';
+import { isNonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
-import type { Evidence } from '../../findings/evidence.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { brokerOf, type Outage, waitsByCause } from '../../inference/brokers/outages.ts';
@@ -49,16 +49,15 @@ export const answersSlow: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', ...networkCauses],
   *find(cluster) {
     for (const [fault, all] of waitsByFault(cluster)) {
-      const [wait, ...others] = all.filter(isLate);
-      if (wait !== undefined) yield delayedByNetwork(cluster, fault, [wait, ...others]);
+      const group = all.filter(isLate);
+      if (isNonEmpty(group)) yield delayedByNetwork(cluster, fault, group);
     }
     for (const [cause, all] of waitsByCause(cluster)) {
       // Late responses of a broker that had an outage are already reported in the finding about that outage.
       const counts = ({ origin }: Wait) =>
         cause instanceof Server ? promptApis.has(origin.apiKey) : !cause.servers.includes(origin.server);
-      const [wait, ...others] = all.filter((each) => isLate(each) && counts(each));
-      if (wait === undefined) continue;
-      const group: NonEmpty<Wait> = [wait, ...others];
+      const group = all.filter((each) => isLate(each) && counts(each));
+      if (!isNonEmpty(group)) continue;
       if (!(cause instanceof Server)) yield delayedByFollower(cluster, cause, group);
       else if (group.length >= MIN_RESPONSES || group.some(({ millis }) => millis >= TIMEOUT_MILLIS))
         yield slowServer(cluster, cause, group);
@@ -69,7 +68,7 @@ export const answersSlow: Rule = {
 const isLate = ({ outcome }: Wait) => outcome === 'late';
 
 function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeLate(cluster, group);
+  const { words, fields } = describeWaits(cluster, group);
   return {
     ...fields,
     title: message`${say.counted(group.length, 'response')} reached ${words.titleClients} ${words.duration} late`,
@@ -79,7 +78,7 @@ function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wa
 }
 
 function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeLate(cluster, group);
+  const { words, fields } = describeWaits(cluster, group);
   const follower = brokerOf(cluster, outage);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   return {
@@ -97,7 +96,7 @@ function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wai
 }
 
 function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeLate(cluster, group);
+  const { words, fields } = describeWaits(cluster, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   const shrunk = needIsr ? shrunkAfter(cluster, group[0]) : [];
   return {
@@ -114,12 +113,6 @@ function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Fi
     subjects: fields.about.clients,
     explainedBy: [server, ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
   };
-}
-
-function describeLate(cluster: Cluster, group: NonEmpty<Wait>) {
-  const { words, server, fields } = describeWaits(cluster, group);
-  const evidence: Evidence = { view: 'lines', slowerThanSeconds: 1, server };
-  return { words, fields: { ...fields, evidence } };
 }
 
 /**
@@ -139,10 +132,7 @@ function shrunkAfter(cluster: Cluster, { origin, broker }: Wait): PartitionState
  */
 function belowMinIsr(cluster: Cluster, { origin }: Wait) {
   return reportedErrors(cluster)
-    .filter(({ failure }) => mayBeOneCluster(cluster, failure.origin.server, origin.server))
-    .filter(
-      ({ failure: { code, first, last } }) =>
-        minIsrErrors.has(code) && isAfter(last, origin.first) && elapsed(origin.last, first) < TIMEOUT_MILLIS,
-    )
+    .filter(({ failure }) => minIsrErrors.has(failure.code) && mayBeOneCluster(cluster, failure.origin.server, origin.server))
+    .filter(({ failure }) => isAfter(failure.last, origin.first) && elapsed(origin.last, failure.first) < TIMEOUT_MILLIS)
     .flatMap(({ cause }) => cause ?? []);
 }

@@ -126,9 +126,7 @@ function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: num
 }
 
 function isController(cluster: Cluster, { servers }: Outage): boolean {
-  return (
-    servers.length > 0 && servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.states.get(server)?.apis.has(apiKey)))
-  );
+  return servers.length > 0 && servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.of(server).apis.has(apiKey)));
 }
 
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */

@@ -73,14 +73,12 @@ function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
   // The snapshot length may have truncated a client id, which is then null.
   const clients = clientsOf(cluster, run).filter(({ id }) => id !== null);
   const millis = maxOf(run, (stall) => stall.millis);
-  const senders =
-    clients.length > 0 ? say.clients(clients) : message`${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))}`;
   const subject = servers.length > 1 ? message`host ${say.host(server.address)}` : say.listener(cluster, server, 'short');
   return {
     title: message`${subject} stopped responding for ${say.duration(millis)}`,
     text: [
       message`${say.listed(servers.map((each) => say.listener(cluster, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
-      message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${senders}, so the network was up`,
+      message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${clients.length > 0 ? say.clients(clients) : say.hosts(hosts)}, so the network was up`,
       message`${likelyCause(run)} (inferred from TCP alone)`,
       run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
     ],

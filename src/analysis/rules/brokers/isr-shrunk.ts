@@ -47,10 +47,7 @@ export const isrShrunk: Rule = {
 
 function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Finding, 'title' | 'text' | 'about'> {
   const partitions = unique(periods, ({ partition }) => partition);
-  const stillOut = unique(
-    periods.filter(({ back }) => back === null),
-    ({ partition }) => partition,
-  );
+  const stillOut = [...new Set(periods.flatMap(({ partition, back }) => (back === null ? partition : [])))];
   const verb = periods.every(({ before }) => before !== null) ? 'left' : 'was missing from';
   const isOne = partitions.length === 1;
   return {

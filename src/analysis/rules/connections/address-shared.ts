@@ -2,7 +2,7 @@ import { sumOf, unique } from '../../../base/collections.ts';
 import { message, typed } from '../../../contract/message.ts';
 import { DESCRIBE_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { brokerWithId } from '../../entities/brokers.ts';
+import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
@@ -26,8 +26,8 @@ export const addressShared: Rule = {
       'advertised.listeners.',
   },
   *find(cluster) {
-    const { sharedAddresses, brokersAt, clustersAt } = cluster.bootstraps;
-    for (const { address, nodeIds, origin } of sharedAddresses.values()) yield advertisedBySeveral(cluster, address, nodeIds, origin);
+    const { brokersAt, clustersAt } = cluster.bootstraps;
+    for (const { address, brokers, origin } of sharedAddressesOf(cluster)) yield advertisedBySeveral(cluster, address, brokers, origin);
     // An address whose broker was replaced also shows two ids, but they don't alternate.
     for (const [server, observations] of brokersAt)
       if (observations.alternates) yield leadsToSeveral(cluster, server, 'broker', observations);
@@ -36,9 +36,8 @@ export const addressShared: Rule = {
   },
 };
 
-function advertisedBySeveral(cluster: Cluster, address: string, nodeIds: readonly number[], origin: Origin): Finding {
+function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonly Broker[], origin: Origin): Finding {
   const { server } = origin;
-  const brokers = nodeIds.map((nodeId) => brokerWithId(cluster, nodeId, server));
   const misdirected = cluster.errors.all().filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
   const count = sumOf(misdirected, (each) => each.count);
   const errors = unique(misdirected, ({ code }) => code);
@@ -49,7 +48,7 @@ function advertisedBySeveral(cluster: Cluster, address: string, nodeIds: readonl
       count > 0 && message`as a result, ${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
     ],
     about: { brokers, servers: [server, serverAt(cluster, address)], errors },
-    count: nodeIds.length,
+    count: brokers.length,
     ...spanOf([origin, ...misdirected]),
     server,
     evidence: { view: 'lines', apis: [METADATA], server },
@@ -59,7 +58,7 @@ function advertisedBySeveral(cluster: Cluster, address: string, nodeIds: readonl
 }
 
 function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'cluster', { ids }: SeenIds): Finding {
-  const brokers = kind === 'broker' ? ids.map(({ id }) => brokerWithId(cluster, Number(id), server)) : [];
+  const brokers = kind === 'broker' ? brokersDescribedAt(cluster, server) : [];
   const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
   return {
     title: message`address ${say.server(server)} leads to ${say.counted(ids.length, kind)} in turn`,

@@ -5,8 +5,7 @@ import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/topics.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { type Finding, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
@@ -14,7 +13,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
 import type { Server } from '../../model/server.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
-import { clientsInBrief, hostsInBrief } from './shared/per-server.ts';
+import { clientsInBrief } from './shared/per-server.ts';
 
 /** A client that can't reach a broker requests metadata again within seconds. Other clients wait for minutes (`metadata.max.age.ms`). */
 const MIN_REQUESTS = 5;
@@ -54,11 +53,7 @@ const usedServers = derived((cluster) => {
 
 /** The servers to which a host sent Produce or Fetch, in the cluster of a bootstrap server. */
 function serversUsedBy(cluster: Cluster, host: string, bootstrapServer: Server): Server[] {
-  return (
-    usedServers(cluster)
-      .get(host)
-      ?.filter((server) => mayBeOneCluster(cluster, server, bootstrapServer)) ?? []
-  );
+  return (usedServers(cluster).get(host) ?? []).filter((server) => mayBeOneCluster(cluster, server, bootstrapServer));
 }
 
 const acceptingAddresses = derived(
@@ -89,13 +84,12 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
   const [{ origin, advertised }] = group;
   const clients = group.map((each) => each.origin.client);
   const hosts = unique(clients, ({ host }) => host);
-  const where = message`${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))}`;
   const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
   const cause = hasOtherPort(group[0])
     ? message`probably the advertised port is wrong, since the server responded on another one`
     : advertised.every(({ isLoopback }) => isLoopback)
-      ? message`on ${where}, a loopback address leads to the client's own host`
-      : message`probably ${where} cannot resolve or reach the advertised ${say.plural(advertised.length, 'name')}`;
+      ? message`on ${say.hosts(hosts)}, a loopback address leads to the client's own host`
+      : message`probably ${say.hosts(hosts)} cannot resolve or reach the advertised ${say.plural(advertised.length, 'name')}`;
   return {
     title: message`${clientsInBrief(clients)} did not get from the bootstrap server to the advertised brokers`,
     text: [
@@ -128,10 +122,10 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
   const isHarmful = stuck.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
   const which = names.length === 1 ? message`the advertised name ${say.host(group[0].name)}` : say.counted(names.length, 'advertised name');
   return {
-    title: message`${hostsInBrief(hosts)} cannot resolve ${which}`,
+    title: message`${say.hostsInBrief(hosts)} cannot resolve ${which}`,
     text: [
       message`${say.listener(cluster, origin.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
-      message`DNS responded to ${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))} with ${errors} ${say.times(count)} (packet ${first.number})`,
+      message`DNS responded to ${say.hosts(hosts)} with ${errors} ${say.times(count)} (packet ${first.number})`,
       stuck.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuck)}`,
     ],
     about: { servers: [origin.server], clients: stuck, hosts },

@@ -1,7 +1,7 @@
 import { message } from '../../../contract/message.ts';
 import { ALTER_CONFIGS, API_VERSIONS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { atServers } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 
 export const apiNotOffered: Rule = {
@@ -22,7 +22,7 @@ export const apiNotOffered: Rule = {
           message`${say.listener(cluster, server)} does not offer ${say.listed(missing.map(say.api))}`,
           message`its ApiVersions response lists ${say.counted(offer.versions.size, 'other API')}`,
         ],
-        about: { brokers: [brokerAt(cluster, server)], servers: [server] },
+        about: atServers(cluster, [server]),
         count: 1,
         first: offer.at,
         last: offer.at,

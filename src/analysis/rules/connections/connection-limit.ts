@@ -15,16 +15,13 @@ export const connectionLimit: Rule = {
       ' the limit, look for a client that leaks connections.',
   },
   find: (cluster) =>
-    perServer(cluster, shortConnections(cluster, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => {
-      const connections = say.counted(length, 'new connection');
-      return {
-        title: message`${briefServer} immediately closed ${connections} from ${briefHosts}`,
-        text: [
-          message`${server} closed ${connections} from ${clients} without sending any data`,
-          message`it kept older connections from the same address open`,
-          message`probably that address reached a connection limit (max.connections.per.ip)`,
-        ],
-        showValuesOf: ['max.connections.per.ip'],
-      };
-    }),
+    perServer(cluster, shortConnections(cluster, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => ({
+      title: message`${briefServer} immediately closed ${say.counted(length, 'new connection')} from ${briefHosts}`,
+      text: [
+        message`${server} closed ${say.counted(length, 'new connection')} from ${clients} without sending any data`,
+        message`it kept older connections from the same address open`,
+        message`probably that address reached a connection limit (max.connections.per.ip)`,
+      ],
+      showValuesOf: ['max.connections.per.ip'],
+    })),
 };

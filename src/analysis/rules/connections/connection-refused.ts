@@ -1,10 +1,10 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
+import { isAdvertised } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/topics.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isrExits } from '../../inference/brokers/isr.ts';
 import { isDuring, type Outage, outageAt, outageConnections } from '../../inference/brokers/outages.ts';
@@ -14,7 +14,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
-import { type ConnectionWords, type Description, perServer } from './shared/per-server.ts';
+import { type ConnectionWords, perServer } from './shared/per-server.ts';
 
 export const connectionRefused: Rule = {
   code: 'connection-refused',
@@ -60,24 +60,20 @@ function acceptsAtOtherLocalhost(cluster: Cluster, { host, port }: Server): bool
 
 /** An outage of the server's broker, during which all these connections began. */
 function outageOf(cluster: Cluster, group: NonEmpty<Connection>): Outage | undefined {
-  const [{ server, first }] = group;
-  const { nodeId } = brokerAt(cluster, server);
+  const [{ server, first, broker }] = group;
   const isOwn = (outage: Outage) => {
     const hasStoppedThere = outage.stops.some((stop) => stop.server.host === server.host);
-    return nodeId === null ? hasStoppedThere : outage.nodeId === nodeId && (hasStoppedThere || outage.kind !== 'unresponsive');
+    return broker.nodeId === null
+      ? hasStoppedThere
+      : outage.nodeId === broker.nodeId && (hasStoppedThere || outage.kind !== 'unresponsive');
   };
-  return outageAt(
-    cluster,
-    server,
-    first,
-    (outage) => isOwn(outage) && group.every((each) => isDuring(cluster, outage, server, each.first)),
-  );
+  const spansAll = (outage: Outage) => group.every((each) => isDuring(cluster, outage, server, each.first));
+  return outageAt(cluster, server, first, (outage) => isOwn(outage) && spansAll(outage));
 }
 
 /** Describes connections whose SYNs were answered with RST. */
-function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): Description {
-  const [{ server }] = group;
-  const broker = brokerAt(cluster, server);
+function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
+  const [{ server, broker }] = group;
   const { first, last } = spanOf(group);
   const title = message`${words.briefServer} refused ${words.connections} from ${words.briefHosts}`;
   const refused = message`${words.server} refused ${words.connections} from ${words.clients}`;
@@ -104,7 +100,7 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
  * Describes connections that were closed after the ClientHello. A proxy must accept a connection and read the server name before it finds
  * that the broker is down, so it can only close the connection, not refuse it.
  */
-function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): Description {
+function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
   const { first, last } = spanOf(group);
   const outage = outageOf(cluster, group);
   const isServedLater = elapsed(last, lastServed(cluster).get(group[0].server) ?? null) > 0;

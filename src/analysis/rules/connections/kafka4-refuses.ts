@@ -16,11 +16,8 @@ export const kafka4Refuses: Rule = {
     action: 'Upgrade the client before the brokers.',
   },
   *find(cluster) {
-    const refusedNow = new Set(
-      closings(cluster)
-        .filter(({ why }) => why === 'old-version')
-        .map(({ origin, apiVersion }) => versionKey(origin, apiVersion)),
-    );
+    const refused = closings(cluster).filter(({ why }) => why === 'old-version');
+    const refusedNow = new Set(refused.map(({ origin, apiVersion }) => versionKey(origin, apiVersion)));
     const served = [...cluster.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
     for (const group of grouped(served, ({ origin }) => origin.client.id)) {
       const [{ origin }] = group;

@@ -4,8 +4,7 @@ import { message } from '../../../contract/message.ts';
 import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { type Finding, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
@@ -55,25 +54,20 @@ function isKafkaRequest(bytes: Uint8Array): boolean {
 function controllers(cluster: Cluster): Finding[] {
   const withoutMetadata = [...cluster.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
   const abandoned = withoutMetadata.map(({ origin }) => origin).filter((origin) => hasGivenUp(cluster, origin));
-  return Array.from(
-    indexed(abandoned, ({ server }) => server),
-    ([server, origins]) => {
-      const clients = origins.map(({ client }) => client);
-      return {
-        title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
-        text: [
-          message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`,
-          message`the client's bootstrap.servers needs the address of a broker`,
-        ],
-        about: { servers: [server], clients },
-        count: origins.length,
-        ...spanOf(origins.map(({ last }) => last)),
-        ...sentBy(origins[0]),
-        evidence: { view: 'lines', apis: [API_VERSIONS], server },
-        harm: blockedDuring(origins),
-      };
-    },
-  );
+  return [...indexed(abandoned, ({ server }) => server)].map(([server, origins]) => {
+    const clients = origins.map(({ client }) => client);
+    return findingFrom(origins, {
+      title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
+      text: [
+        message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`,
+        message`the client's bootstrap.servers needs the address of a broker`,
+      ],
+      about: { servers: [server] },
+      ...spanOf(origins.map(({ last }) => last)),
+      evidence: { view: 'lines', apis: [API_VERSIONS], server },
+      harm: blockedDuring(origins),
+    });
+  });
 }
 
 /**

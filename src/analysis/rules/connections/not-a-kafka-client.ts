@@ -1,8 +1,8 @@
 import { grouped } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import { resolved, speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { atServers } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
 
@@ -27,7 +27,7 @@ export const notAKafkaClient: Rule = {
           message`host ${say.host(host)} sent ${protocol} to ${say.listener(cluster, server)} on ${say.counted(group.length, 'connection')}`,
           message`that listener speaks only the Kafka protocol`,
         ],
-        about: { brokers: [brokerAt(cluster, server)], servers: [server], hosts: [host] },
+        about: { ...atServers(cluster, [server]), hosts: [host] },
         count: group.length,
         ...spanOf(group.map(({ at }) => at)),
         client,

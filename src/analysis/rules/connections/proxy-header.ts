@@ -18,16 +18,13 @@ export const proxyHeader: Rule = {
     const closed = tcpConnections(cluster)
       .filter((each) => serverClosedAfter(isProxyHeader, each))
       .map((each) => ({ ...each, host: peerHost(each) }));
-    return perServer(cluster, closed, ({ server, briefServer, connections }, group) => {
-      const senders = unique(group, ({ host }) => host);
-      return {
-        title: message`${briefServer} closed ${connections} at a PROXY protocol header`,
-        text: [
-          message`${say.plural(senders.length, 'host')} ${say.listed(senders.map(say.host))} began ${connections} with a PROXY protocol header`,
-          message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,
-          message`Apache Kafka does not accept this header`,
-        ],
-      };
-    });
+    return perServer(cluster, closed, ({ server, briefServer, connections }, group) => ({
+      title: message`${briefServer} closed ${connections} at a PROXY protocol header`,
+      text: [
+        message`${say.hosts(unique(group, ({ host }) => host))} began ${connections} with a PROXY protocol header`,
+        message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,
+        message`Apache Kafka does not accept this header`,
+      ],
+    }));
   },
 };

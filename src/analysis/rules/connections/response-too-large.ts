@@ -1,8 +1,8 @@
 import { grouped } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { sentBy } from '../../findings/rule.ts';
+import { blockedDuring } from '../../findings/harm.ts';
+import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { clientsInBrief } from './shared/per-server.ts';
@@ -34,7 +34,8 @@ export const responseTooLarge: Rule = {
     for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
       const [{ origin, bytes, maxBytes }] = group;
       const { client } = origin;
-      const span = spanOf(group.map((each) => each.origin));
+      const origins = group.map((each) => each.origin);
+      const span = spanOf(origins);
       // A broker sends the first batch whole, even if it exceeds the requested maximum (KIP-74).
       const isOversized = maxBytes !== null && bytes > maxBytes;
       const wasUnread =
@@ -43,7 +44,7 @@ export const responseTooLarge: Rule = {
       const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
       if (!isRetried || !(isOversized || wasUnread)) continue;
       const times = say.times(group.length);
-      yield {
+      yield findingFrom(origins, {
         title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
         text: [
           message`${say.client(client)} closed its connection ${times} when a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)} arrived`,
@@ -51,14 +52,10 @@ export const responseTooLarge: Rule = {
           isOversized && message`a broker exceeds that limit to return at least one whole batch`,
           message`probably the response is too large for the client`,
         ],
-        about: { clients: [client] },
-        count: group.length,
-        ...span,
-        ...sentBy(origin),
         evidence: { view: 'trace', clients: [client], host: client.host },
-        harm: { kind: 'blocked', clients: 1, millis: elapsed(span.first, span.last) },
+        harm: blockedDuring(origins),
         subjects: [client],
-      };
+      });
     }
   },
 };

@@ -1,11 +1,7 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { grouped } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { brokerAt } from '../../entities/brokers.ts';
-import { requestsLike } from '../../findings/evidence.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { sentBy } from '../../findings/rule.ts';
+import { atServers, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { spanOf } from '../../instants.ts';
 
 export const responsesOutOfOrder: Rule = {
   code: 'responses-out-of-order',
@@ -22,36 +18,21 @@ export const responsesOutOfOrder: Rule = {
       const [first] = group;
       const { server } = first.origin;
       const origins = group.map(({ origin }) => origin);
-      const clients = unique(origins, ({ client }) => client);
       const [listener, briefListener] = [say.listener(cluster, server), say.listener(cluster, server, 'short')];
       const responses = say.counted(group.length, 'response');
-      const affected = message`this affected ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(clients)}`;
-      const words =
-        'reason' in first
-          ? {
-              title: message`${briefListener} skipped ${responses}`,
-              text: [
-                message`${listener} responded to later requests on a connection, but the capture has no response to ${say.counted(group.length, 'earlier request')}`,
-                affected,
-              ],
-            }
-          : {
-              title: message`${briefListener} sent ${responses} out of order`,
-              text: [
-                message`${listener} responded out of order ${say.times(group.length)}`,
-                affected,
-                message`the response with correlation id ${first.correlationId} came after the response to a later request`,
-              ],
-            };
-      yield {
-        ...words,
-        about: { brokers: [brokerAt(cluster, server)], servers: [server], clients },
-        count: group.length,
-        ...spanOf(origins),
-        ...sentBy(first.origin),
-        evidence: requestsLike(first.origin),
+      const isSkipped = 'reason' in first;
+      yield findingFrom(origins, {
+        title: isSkipped ? message`${briefListener} skipped ${responses}` : message`${briefListener} sent ${responses} out of order`,
+        text: [
+          isSkipped
+            ? message`${listener} responded to later requests on a connection, but the capture has no response to ${say.counted(group.length, 'earlier request')}`
+            : message`${listener} responded out of order ${say.times(group.length)}`,
+          message`this affected ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(origins.map(({ client }) => client))}`,
+          !isSkipped && message`the response with correlation id ${first.correlationId} came after the response to a later request`,
+        ],
+        about: atServers(cluster, [server]),
         harm: { kind: 'failed', count: group.length },
-      };
+      });
     }
   },
 };

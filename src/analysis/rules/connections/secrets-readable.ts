@@ -1,12 +1,12 @@
 import { unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { isSecretKey } from '../../../protocol/decode/secret-keys.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
 import { spanOf } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
-import { clientsInBrief, type Description } from './shared/per-server.ts';
+import { clientsInBrief } from './shared/per-server.ts';
 
 const isSuspect = (key: string) => isSecretKey(key) || /pwd|pass|secret|credential/i.test(key);
 const SETS_CONFIGS = /AlterConfigs|Envelope/;
@@ -48,12 +48,9 @@ export const secretsReadable: Rule = {
   },
 };
 
-function describeSecrets(clients: readonly Client[], logins: number, others: number): Description {
-  const secrets = say.joined(
-    ' and ',
-    logins > 0 && say.counted(logins, 'SASL login'),
-    others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret'),
-  );
+function describeSecrets(clients: readonly Client[], logins: number, others: number): OwnFields {
+  const otherSecrets = others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret');
+  const secrets = say.joined(' and ', logins > 0 && say.counted(logins, 'SASL login'), otherSecrets);
   return {
     title: message`passwords or tokens of ${clientsInBrief(clients)} crossed the network in plaintext`,
     text: [
@@ -63,7 +60,7 @@ function describeSecrets(clients: readonly Client[], logins: number, others: num
   };
 }
 
-function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]): Description {
+function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]): OwnFields {
   return {
     title: message`${clientsInBrief(clients)} sent ${say.counted(keys.length, 'unknown broker config')} in plaintext`,
     text: [

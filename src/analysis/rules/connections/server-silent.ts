@@ -1,6 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
+import { isAdvertised } from '../../entities/brokers.ts';
 import { isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -23,17 +23,13 @@ export const serverSilent: Rule = {
       (each) => each.outcome === 'unanswered' && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
     );
     return perServer(cluster, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
-      const [{ server: silent }] = group;
-      const broker = brokerAt(cluster, silent);
+      const [{ server: silent, broker }] = group;
       const advertises = isAdvertised(cluster, silent);
-      const syns = say.counted(
-        sumOf(group, ({ attempts }) => attempts),
-        'SYN',
-      );
+      const syns = sumOf(group, ({ attempts }) => attempts);
       return {
         title: message`${briefHosts} got no reply when connecting to ${briefServer}`,
         text: [
-          message`${clients} sent ${syns} for ${connections} to ${server}, and got no reply`,
+          message`${clients} sent ${say.counted(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
           broker.nodeId !== null && message`either the broker was down, or the address was unreachable from ${briefHosts}`,
           ...comparedConnections(cluster, group),

@@ -1,12 +1,12 @@
 import { message, plain } from '../../../contract/message.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import { carriesKafka, hasForeignPort, isTls, resolved, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
+import { atServers } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
-import { hostsInBrief, perServer } from './shared/per-server.ts';
+import { perServer } from './shared/per-server.ts';
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',
@@ -28,7 +28,7 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
     const isTraced = carriesKafka(cluster, server);
     if (hasForeignPort(server.address) && !isTraced) continue;
     const connections = say.counted(count, 'connection');
-    const clients = hasOtherHosts ? message`several hosts` : hostsInBrief([host]);
+    const clients = hasOtherHosts ? message`several hosts` : say.hosts([host]);
     yield {
       title: message`TLS with ${say.listener(cluster, server, 'short')} failed on ${connections} (${plain(alert.name)})`,
       text: [
@@ -37,7 +37,7 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
         // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
         ...(hasOtherHosts ? [] : comparedConnections(cluster, [{ host, server, stream, first, last }])),
       ],
-      about: { brokers: [brokerAt(cluster, server)], servers: [server], hosts: hasOtherHosts ? [] : [host] },
+      about: { ...atServers(cluster, [server]), hosts: hasOtherHosts ? [] : [host] },
       count,
       first,
       last,
@@ -50,17 +50,15 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
 
 function encryptedAlerts(cluster: Cluster): Finding[] {
   return perServer(cluster, unexplainedTls(cluster, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
-    const { length } = group;
-    const handshakes = say.counted(length, 'TLS handshake');
     return {
-      title: message`${briefHosts} aborted ${handshakes} with ${briefServer}`,
+      title: message`${briefHosts} aborted ${say.counted(group.length, 'TLS handshake')} with ${briefServer}`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client aborted each handshake, probably because it rejected the server's certificate`,
         message`this is inferred without TLS keys, because the client's last message had the size of an alert`,
         ...comparedConnections(cluster, group),
       ],
-      harm: { kind: 'failed', count: length },
+      harm: { kind: 'failed', count: group.length },
     };
   });
 }

@@ -1,12 +1,9 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
-import { brokerAt } from '../../entities/brokers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { type Sentences, sentBy } from '../../findings/rule.ts';
+import { atServers, findingFrom, type Rule, type Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { spanOf } from '../../instants.ts';
 import { versionKey } from '../../model/requests.ts';
 import { type Closing, closings } from './shared/closings.ts';
 import { comparedUnanswered } from './shared/connection-peers.ts';
@@ -40,7 +37,7 @@ export const versionRefused: Rule = {
       const clients = unique(origins, (each) => each.client);
       const hosts = unique(clients, ({ host }) => host);
       const request = message`${say.api(apiKey)} version ${apiVersion}`;
-      yield {
+      yield findingFrom(origins, {
         title: message`${say.listener(cluster, server, 'short')} closed the connection on receiving ${request}`,
         text: [
           message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${request}`,
@@ -48,13 +45,10 @@ export const versionRefused: Rule = {
           ...(causes[why] ?? []),
           ...comparedUnanswered(cluster, group),
         ],
-        about: { brokers: [brokerAt(cluster, server)], servers: [server], clients, hosts },
-        count: group.length,
-        ...spanOf(origins),
-        ...sentBy(origin),
+        about: { ...atServers(cluster, [server]), hosts },
         evidence: { view: 'trace', server, clients: [client], host: client.host },
         harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(origins),
-      };
+      });
     }
   },
 };

@@ -3,7 +3,7 @@ import { bytesText } from '../../../base/text/quantities.ts';
 import { message, plain } from '../../../contract/message.ts';
 import type { SummaryRecord } from '../../../contract/records.ts';
 import { captureLosses } from '../../entities/connections.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
 
@@ -16,7 +16,7 @@ const LOSSES = [
   ['capture-corrupt', 'a file is damaged', 'packets lost by damage to the file'],
 ] as const;
 
-type Gap = Pick<Finding, 'title' | 'text' | 'count'> & Partial<Finding>;
+type Gap = OwnFields & Pick<Finding, 'count'>;
 
 export const captureIncomplete: Rule = {
   code: 'capture-incomplete',

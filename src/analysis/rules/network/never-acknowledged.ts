@@ -6,10 +6,10 @@ import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isDuring, type Outage, outages } from '../../inference/brokers/outages.ts';
 import type { Cause, SignName } from '../../inference/network/causes.ts';
-import { faultsOf, isUnconfirmed, longestOf, type PathFault } from '../../inference/network/path-faults.ts';
+import { isUnconfirmed, longestOf, type PathFault } from '../../inference/network/path-faults.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { alternatives, faultFields, fromAndTo, idleBefore, othersServed, type Parties, partiesOf } from './shared/fault-finding.ts';
+import { alternatives, fromAndTo, idleBefore, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
 
 export const neverAcknowledged: Rule = {
   code: 'never-acknowledged',
@@ -27,29 +27,21 @@ export const neverAcknowledged: Rule = {
       'net.core.somaxconn. Otherwise check routes, firewalls and the silent host.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
-  *find(cluster) {
-    for (const fault of faultsOf(cluster, ...unacknowledgedKinds)) {
-      const parties = partiesOf(cluster, fault);
-      yield {
-        ...faultFields(cluster, fault, parties),
-        ...describe(cluster, fault, parties),
-        count: sumOf(fault.stalls, ({ retransmissions }) => retransmissions + 1),
-        harm: harmOf(fault, parties),
-        explainedBy: outagesBehind(cluster, fault),
-      };
-    }
-  },
+  find: (cluster) =>
+    perFault(cluster, unacknowledgedKinds, (fault, parties) => ({
+      ...describe(cluster, fault, parties),
+      count: sumOf(fault.stalls, ({ retransmissions }) => retransmissions + 1),
+      harm: harmOf(fault, parties),
+      explainedBy: outagesBehind(cluster, fault),
+    })),
 };
 
 function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): Harm | null {
   // A single stall whose cause isn't confirmed is only a notice.
   if (stalls.length === 1 && stalls.every(isUnconfirmed)) return null;
   // Drops of idle connections may be far apart in time, so add up the stalls instead of using the whole span of the fault.
-  return {
-    kind: 'blocked',
-    clients: clientCount,
-    millis: kind === 'idle-drop' ? sumOf(stalls, (each) => each.millis) / clientCount : millis,
-  };
+  const blockedMillis = kind === 'idle-drop' ? sumOf(stalls, (each) => each.millis) / clientCount : millis;
+  return { kind: 'blocked', clients: clientCount, millis: blockedMillis };
 }
 
 /** The outages that explain a fault: of the server, or of a broker that is the client on this path, such as a follower. */
@@ -122,7 +114,7 @@ function causeSentence({ causes, stalls }: PathFault, { hosts, servers }: Partie
     'host-down': count === 1 ? message`the ${receiver}'s whole host was down` : message`the ${receiver} hosts were down`,
     loss: message`the network lost single segments`,
   };
-  const named = causes.flatMap((cause) => (words[cause] ? [words[cause]] : []));
+  const named = causes.map((cause) => words[cause]).filter((each) => each !== undefined);
   if (named.length === 0) return message`the capture does not show why`;
   return message`${named.length === 1 ? 'probably' : 'either'} ${alternatives(named)}`;
 }

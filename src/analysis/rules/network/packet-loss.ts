@@ -1,21 +1,15 @@
 import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { faultsOf, type PathFault } from '../../inference/network/path-faults.ts';
+import type { PathFault } from '../../inference/network/path-faults.ts';
 import { bothWays } from '../../inference/network/paths.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { MIN_RTO_MILLIS } from '../../timings.ts';
-import { faultFields, otherHosts, type Parties, partiesOf, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
+import { otherHosts, type Parties, perFault, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
 
 /** From this loss rate on, loss affects the 99th percentile of request latency. */
 const HARMFUL_LOSS = 0.01;
-
-interface Loss {
-  readonly lost: number;
-  readonly sent: number;
-  readonly longestMillis: number;
-}
 
 export const packetLoss: Rule = {
   code: 'packet-loss',
@@ -29,33 +23,15 @@ export const packetLoss: Rule = {
       'Compare the paths, and look for a link or device that only the lossy ones share. ' +
       'Check its error and drop counters, and its bandwidth limits.',
   },
-  *find(cluster) {
-    for (const fault of faultsOf(cluster, 'loss')) {
-      const parties = partiesOf(cluster, fault);
-      const fields = faultFields(cluster, fault, parties);
-      const loss = lossOf(fault);
-      const isHeavy = loss.lost / loss.sent >= HARMFUL_LOSS;
-      const millis = sumOf(fault.episodes, (episode) => episode.millis) / parties.clientCount;
-      yield {
-        ...fields,
-        ...describe(cluster, fault, parties, loss),
-        count: loss.lost,
-        harm: isHeavy && loss.longestMillis >= MIN_RTO_MILLIS ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
-        // Light loss must not be linked as the cause of a client's lag.
-        subjects: isHeavy ? fields.subjects : [fault],
-      };
-    }
-  },
+  find: (cluster) => perFault(cluster, ['loss'], (fault, parties) => describe(cluster, fault, parties)),
 };
 
-function lossOf({ episodes }: PathFault): Loss {
-  const lost = sumOf(episodes, ({ amount }) => amount);
-  const sent = sumOf(episodes, ({ chances }) => chances);
-  return { lost, sent: Math.max(lost, sent), longestMillis: maxOf(episodes, ({ longestMillis }) => longestMillis) };
-}
-
-function describe(cluster: Cluster, fault: PathFault, { names }: Parties, loss: Loss): Pick<Finding, 'title' | 'text'> {
-  const { lost, sent, longestMillis } = loss;
+function describe(cluster: Cluster, fault: PathFault, { names, clientCount }: Parties): OwnFields {
+  const total = (name: 'amount' | 'chances' | 'millis') => sumOf(fault.episodes, (episode) => episode[name]);
+  const lost = total('amount');
+  const sent = Math.max(lost, total('chances'));
+  const longestMillis = maxOf(fault.episodes, (episode) => episode.longestMillis);
+  const isHeavy = lost / sent >= HARMFUL_LOSS;
   const percent = Math.floor((1000 * lost) / sent) / 10;
   const produce = slowestProduce(cluster, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
   const others = indexed(servedMeanwhile(cluster, fault, fault.millis), ({ host }) => host);
@@ -68,5 +44,10 @@ function describe(cluster: Cluster, fault: PathFault, { names }: Parties, loss: 
       say.joined(', and ', message`that delayed data by up to ${say.duration(longestMillis)}`, produce),
       withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],
+    count: lost,
+    harm:
+      isHeavy && longestMillis >= MIN_RTO_MILLIS ? { kind: 'blocked', clients: clientCount, millis: total('millis') / clientCount } : null,
+    // Light loss must not be linked as the cause of a client's lag.
+    ...(!isHeavy && { subjects: [fault] }),
   };
 }

@@ -2,8 +2,7 @@ import { message } from '../../../contract/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { faultsOf } from '../../inference/network/path-faults.ts';
-import { faultFields, idleBefore, partiesOf } from './shared/fault-finding.ts';
+import { idleBefore, perFault } from './shared/fault-finding.ts';
 
 export const resetInTransit: Rule = {
   code: 'reset-in-transit',
@@ -15,11 +14,9 @@ export const resetInTransit: Rule = {
       'If the connections were idle, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
       "Otherwise read that device's log.",
   },
-  *find(cluster) {
-    for (const fault of faultsOf(cluster, 'reset', 'idle-reset')) {
-      const parties = partiesOf(cluster, fault);
-      const { client, server } = parties.names;
-      const { stalls, kind } = fault;
+  find: (cluster) =>
+    perFault(cluster, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clientCount }) => {
+      const { client, server } = names;
       const [ttl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
       const allegedSender = otherSide(stalls[0]?.sender ?? 'client');
       const connections = say.counted(stalls.length, 'connection');
@@ -29,8 +26,7 @@ export const resetInTransit: Rule = {
         kind === 'idle-reset' && idleBefore(cluster, stalls),
         interrupted > 0 && message`${interrupted} had data in flight when the reset came`,
       );
-      yield {
-        ...faultFields(cluster, fault, parties),
+      return {
         title: message`a firewall or proxy reset ${connections} of ${client.short} to ${server.short}`,
         text: [
           message`a device on the path reset ${connections} of ${client.full} to ${server.full}`,
@@ -38,8 +34,7 @@ export const resetInTransit: Rule = {
           circumstances.length > 0 && circumstances,
           message`probably that device is a firewall, NAT, proxy or load balancer`,
         ],
-        harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: parties.clientCount, millis: 0 } : null,
+        harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: clientCount, millis: 0 } : null,
       };
-    }
-  },
+    }),
 };

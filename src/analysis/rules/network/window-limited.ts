@@ -3,12 +3,12 @@ import { bytesText } from '../../../base/text/quantities.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
 import { otherSide } from '../../entities/connections.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cause } from '../../inference/network/causes.ts';
-import { faultsOf, type PathFault } from '../../inference/network/path-faults.ts';
+import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { alternatives, faultFields, fromAndTo, type Parties, partiesOf, slowestProduce } from './shared/fault-finding.ts';
+import { alternatives, fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
 
 export const windowLimited: Rule = {
   code: 'window-limited',
@@ -25,32 +25,18 @@ export const windowLimited: Rule = {
       'A broker that fetches as a follower uses replica.socket.receive.buffer.bytes. ' +
       'Linux caps them at net.core.wmem_max and net.core.rmem_max.',
   },
-  *find(cluster) {
-    for (const fault of faultsOf(cluster, 'window')) {
-      const parties = partiesOf(cluster, fault);
-      const fields = faultFields(cluster, fault, parties);
-      yield {
-        ...fields,
-        ...describe(cluster, fault, parties),
-        // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
-        subjects: total(fault, 'millis') >= fault.millis / 4 ? fields.subjects : [],
-      };
-    }
-  },
+  find: (cluster) => perFault(cluster, ['window'], (fault, parties) => describe(cluster, fault, parties)),
 };
 
-function total({ episodes }: PathFault, name: 'amount' | 'millis' | 'events' | 'confirmed' | 'contradicted'): number {
-  return sumOf(episodes, (episode) => episode[name]);
-}
-
-function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text'> {
+function describe(cluster: Cluster, fault: PathFault, parties: Parties): OwnFields {
+  const total = (name: 'amount' | 'millis' | 'events' | 'confirmed' | 'contradicted') => sumOf(fault.episodes, (episode) => episode[name]);
   const sender = fault.episodes[0]?.sender ?? 'client';
   const [from, to] = fromAndTo(parties, sender);
   const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
-  const flight = plain(bytesText(Math.round(total(fault, 'amount') / total(fault, 'events'))));
-  const rate = plain(`${bytesText(Math.round((1000 * total(fault, 'amount')) / total(fault, 'millis')))}/s`);
+  const flight = plain(bytesText(Math.round(total('amount') / total('events'))));
+  const rate = plain(`${bytesText(Math.round((1000 * total('amount')) / total('millis')))}/s`);
   const produce = sender === 'client' && slowestProduce(cluster, fault, 2 * rttMillis);
-  const isScaleKnown = total(fault, 'confirmed') + total(fault, 'contradicted') > 0;
+  const isScaleKnown = total('confirmed') + total('contradicted') > 0;
   return {
     title: message`throughput from ${from.short} to ${to.short} was limited to ${rate} per connection`,
     text: [
@@ -59,6 +45,8 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
       causeSentence(fault.causes, sender),
       !isScaleKnown && message`the capture cannot tell which, because it lacks the window scale from the handshake`,
     ],
+    // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
+    ...(total('millis') >= fault.millis / 4 ? {} : { subjects: [] }),
   };
 }
 

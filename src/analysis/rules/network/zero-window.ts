@@ -1,9 +1,9 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { faultsOf, longestOf, runsOf } from '../../inference/network/path-faults.ts';
+import { longestOf, runsOf } from '../../inference/network/path-faults.ts';
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../timings.ts';
-import { faultFields, fromAndTo, othersServed, partiesOf } from './shared/fault-finding.ts';
+import { fromAndTo, othersServed, perFault } from './shared/fault-finding.ts';
 
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
 const REGULAR_PAUSES = 3;
@@ -19,18 +19,15 @@ export const zeroWindow: Rule = {
     action: 'Look for a long garbage collection, a paused process or slow processing on the side that stopped reading.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', 'throttled'],
-  *find(cluster) {
-    for (const fault of faultsOf(cluster, 'client-window', 'server-window')) {
-      const parties = partiesOf(cluster, fault);
-      const fields = faultFields(cluster, fault, parties);
+  find: (cluster) =>
+    perFault(cluster, ['client-window', 'server-window'], (fault, parties, fields) => {
       const { millis, presumedMillis, sender, outcome } = longestOf(fault.stalls);
       const [writer, reader] = fromAndTo(parties, sender);
       const pauses = runsOf(fault.stalls, -OVERLAP_MILLIS).length;
       const bound = pauses > 1 ? message`${say.times(pauses)}, for up to` : outcome === 'open' ? 'for at least' : 'for';
       const time = message`${bound} ${say.duration(millis)}`;
       const isHarmful = presumedMillis >= (pauses < REGULAR_PAUSES ? TIMEOUT_MILLIS : REQUEST_TIMEOUT_MILLIS);
-      yield {
-        ...fields,
+      return {
         title: message`${reader.short} stopped reading from ${writer.short} ${time}`,
         text: [
           message`${reader.full} stopped reading from ${writer.full} ${time}`,
@@ -41,6 +38,5 @@ export const zeroWindow: Rule = {
         // A broker's problem can't explain why a client stopped reading.
         ...(sender === 'server' ? { explainedBy: [] } : { subjects: [...fields.subjects, fields.server] }),
       };
-    }
-  },
+    }),
 };

@@ -1,6 +1,5 @@
-import { maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
-import type { Evidence } from '../../../findings/evidence.ts';
 import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { waitsByCause } from '../../../inference/brokers/outages.ts';
@@ -24,13 +23,12 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   const apis = say.listed(unique(origins, ({ apiKey }) => apiKey).map(say.api));
   const isOne = group.length === 1;
   const ids = unique(clients, ({ id }) => id);
-  const senders = ids.length > CLIENTS_WITH_HOSTS ? message`clients ${say.listed(ids.map(say.clientId))}` : say.clients(clients);
+  const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(ids) : say.clients(clients);
   const words = {
     /** `3 Produce requests of client "shop"` */
     requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
     /** `3 responses to Produce` */
     responses: message`${say.counted(group.length, 'response')} to ${apis}`,
-    apis,
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.listed(servers.map((server) => say.listener(cluster, server))),
@@ -41,27 +39,26 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   };
   const effect = message`${isOne ? 'one ' : ''}${apis} ${say.plural(group.length, 'request')} of ${words.clients} waited ${words.duration}`;
   const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: clients.length, millis, effect } as const) : null;
-  return {
-    words,
-    /** Undefined if the waits were at several servers. */
-    server: servers.length === 1 ? servers[0] : undefined,
-    fields: {
-      count: group.length,
-      ...spanOf(origins.map(({ first }) => first)),
-      ...sentBy(group[0].origin),
-      about: { brokers, servers, clients },
-      harm,
-    },
+  // The evidence is restricted to a server only if all waits were there.
+  const server = servers.length === 1 ? servers[0] : undefined;
+  const selection = group[0].outcome === 'late' ? { slowerThanSeconds: 1 } : { isUnanswered: true };
+  const fields = {
+    count: group.length,
+    ...spanOf(origins.map(({ first }) => first)),
+    ...sentBy(group[0].origin),
+    about: { brokers, servers, clients },
+    evidence: { view: 'lines', server, ...selection } as const,
+    harm,
   };
+  return { words, fields };
 }
 
 /** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by outage, network fault or server. */
 export function* unansweredWaits(cluster: Cluster, test: (wait: Wait) => boolean) {
   for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
-    const [wait, ...others] = all.filter((each) => each.millis >= TIMEOUT_MILLIS && test(each));
-    if (wait === undefined) continue;
-    const { words, server, fields } = describeWaits(cluster, [wait, ...others]);
-    const evidence: Evidence = { view: 'lines', isUnanswered: true, server };
-    yield { cause, server: wait.origin.server, words, fields: { ...fields, evidence, explainedBy: [cause] } };
+    const group = all.filter((each) => each.millis >= TIMEOUT_MILLIS && test(each));
+    if (!isNonEmpty(group)) continue;
+    const { words, fields } = describeWaits(cluster, group);
+    yield { cause, server: group[0].origin.server, words, fields: { ...fields, explainedBy: [cause] } };
   }
 }

@@ -2,10 +2,9 @@ import { indexed, lastWhere, type NonEmpty, unique } from '../../../../base/coll
 import { type Message, message } from '../../../../contract/message.ts';
 import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
-import { brokerAt } from '../../../entities/brokers.ts';
 import { type Connection, connectionOf, isProxyHeader, isTls, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
-import { type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
+import { atServers, type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { outageConnections } from '../../../inference/brokers/outages.ts';
 import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
@@ -13,14 +12,13 @@ import { shortConnections } from '../../../inference/connections/short-connectio
 import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../inference/coverage.ts';
 import { faultBehind } from '../../../inference/network/path-faults.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
-import { elapsed, inOrder, spanOf } from '../../../instants.ts';
+import { elapsed, inOrder } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isClosed, type Unanswered } from '../../../model/connections.ts';
 import { versionKey } from '../../../model/requests.ts';
 import { EARLY_MILLIS, IDLE_MILLIS } from '../../../timings.ts';
 import { comparedUnanswered } from './connection-peers.ts';
-import type { Description } from './per-server.ts';
 
 /** The default of `socket.request.max.bytes`. */
 const MAX_REQUEST_BYTES = 100 << 20;
@@ -114,54 +112,30 @@ interface Explanation extends Pick<Finding, 'showValuesOf'> {
 /** One finding for each server that closed connections for this reason. */
 export function closedFor(cluster: Cluster, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
   const chosen = closings(cluster).filter((closing) => closing.why === why);
-  return Array.from(
-    indexed(chosen, ({ origin }) => origin.server),
-    ([server, group]) => {
-      const [{ origin, answeredAt }] = group;
-      const origins = group.map((each) => each.origin);
-      const clients = unique(origins, ({ client }) => client);
-      const connections = unique(origins, (each) => connectionOf(cluster, each));
-      const mayBeNetwork =
-        NOT_CAUSED_BY_REQUEST.includes(why) && connections.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server);
-      return {
-        ...describe(cluster, group, connections.length, mayBeNetwork ? null : explain(group)),
-        about: { brokers: [brokerAt(cluster, server)], servers: [server], clients },
-        count: connections.length,
-        ...spanOf(origins),
-        ...sentBy(origin),
-        evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
-        harm: why === 'stale' ? null : blockedDuring(origins),
-      };
-    },
-  );
-}
-
-/** `explanation` is null if the capture doesn't show whether the server or the network ended the connections. */
-function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, explanation: Explanation | null): Description {
-  const [{ origin, afterMillis }] = group;
-  const [server, briefServer] = [say.listener(cluster, origin.server), say.listener(cluster, origin.server, 'short')];
-  const connections = say.counted(count, 'connection');
-  const clients = say.clients(group.map((each) => each.origin.client));
-  const apis = say.listed(group.map((each) => say.api(each.origin.apiKey)));
-  const delay =
-    afterMillis >= NOTABLE_WAIT_MILLIS &&
-    message`the ${count === 1 ? '' : 'first '}connection ended ${say.duration(afterMillis)} after the request`;
-  if (explanation === null)
-    return {
-      title: message`requests to ${briefServer} ended in a reset on ${connections}`,
-      text: [message`${clients} got no response to ${apis}`, message`a reset ended ${connections} to ${server}`, delay, NO_TCP_EVIDENCE],
-    };
-  const { occasion, cause, ...rest } = explanation;
-  const compared = COMPARED_WITH_PEER.includes(group[0].why) ? comparedUnanswered(cluster, group) : [];
-  return {
-    title: message`${briefServer} closed ${connections} ${occasion}`,
-    text: [
-      message`${clients} got no response to ${apis}`,
-      message`${server} closed ${connections} instead of responding`,
-      delay,
-      ...cause,
-      ...compared,
-    ],
-    ...rest,
-  };
+  return [...indexed(chosen, ({ origin }) => origin.server)].map(([server, group]) => {
+    const [{ answeredAt, afterMillis }] = group;
+    const origins = group.map((each) => each.origin);
+    const clients = unique(origins, ({ client }) => client);
+    const closed = unique(origins, (each) => connectionOf(cluster, each));
+    const [listener, briefListener] = [say.listener(cluster, server), say.listener(cluster, server, 'short')];
+    const connections = say.counted(closed.length, 'connection');
+    const unanswered = message`${say.clients(clients)} got no response to ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))}`;
+    const delay =
+      afterMillis >= NOTABLE_WAIT_MILLIS &&
+      message`the ${closed.length === 1 ? '' : 'first '}connection ended ${say.duration(afterMillis)} after the request`;
+    const finding = findingFrom(origins, {
+      title: message`requests to ${briefListener} ended in a reset on ${connections}`,
+      text: [unanswered, message`a reset ended ${connections} to ${listener}`, delay, NO_TCP_EVIDENCE],
+      about: atServers(cluster, [server]),
+      count: closed.length,
+      evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
+      harm: why === 'stale' ? null : blockedDuring(origins),
+    });
+    // The capture may not show whether the server or the network ended the connections.
+    if (NOT_CAUSED_BY_REQUEST.includes(why) && closed.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server)) return finding;
+    const { occasion, cause, ...rest } = explain(group);
+    const compared = COMPARED_WITH_PEER.includes(why) ? comparedUnanswered(cluster, group) : [];
+    const text = [unanswered, message`${listener} closed ${connections} instead of responding`, delay, ...cause, ...compared];
+    return { ...finding, title: message`${briefListener} closed ${connections} ${occasion}`, text, ...rest };
+  });
 }

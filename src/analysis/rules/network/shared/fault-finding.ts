@@ -3,9 +3,10 @@ import { type Message, message } from '../../../../contract/message.ts';
 import type { Side } from '../../../../pipeline/tcp/connection-facts.ts';
 import type { Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
-import { atServers, type Finding } from '../../../findings/rule.ts';
+import { atServers, type Finding, type OwnFields } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import type { PathFault } from '../../../inference/network/path-faults.ts';
+import { faultsOf } from '../../../inference/network/path-faults.ts';
 import { clientsOf, hasDataWithin, type Path, pathsTo } from '../../../inference/network/paths.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
@@ -16,7 +17,7 @@ import type { Server } from '../../../model/server.ts';
 // Fields and phrases that all findings about network faults share.
 
 /** Names for one end of a fault's paths: `short` for the title, and `full`, with client ids and addresses, for the text. */
-export interface EndNames {
+interface EndNames {
   readonly short: Message;
   readonly full: Message;
 }
@@ -31,7 +32,7 @@ export interface Parties {
   readonly clientCount: number;
 }
 
-export function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault): Parties {
+function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault): Parties {
   const hosts = unique(paths, ({ host }) => host);
   const servers = unique(paths, ({ server }) => server);
   // A cut path blocks all its clients, including those whose connections show no stall.
@@ -42,15 +43,12 @@ export function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault):
 
 /** `clients "a" and "b" on 10.0.0.9`, or `host 10.0.0.9`. The path of a client behind a proxy begins at the proxy. */
 function clientNames(clients: readonly Client[], hosts: readonly string[]): EndNames {
-  const addresses = say.listed(hosts.map(say.host));
-  const onlyHosts = message`${say.plural(hosts.length, 'host')} ${addresses}`;
-  const short = hosts.length === 1 ? onlyHosts : say.counted(hosts.length, 'host');
+  const short = say.hostsInBrief(hosts);
   // The snapshot length may have truncated a client id, which is then null.
   const ids = unique(clients, ({ id }) => id).filter((id) => id !== null);
-  if (ids.length === 0) return { short, full: onlyHosts };
+  if (ids.length === 0) return { short, full: say.hosts(hosts) };
   const where = clients.every(({ host }) => hosts.includes(host)) ? 'on' : 'via';
-  const who = message`${say.plural(ids.length, 'client')} ${say.listed(ids.map(say.clientId))}`;
-  return { short, full: message`${who} ${where} ${hosts.length === 1 ? addresses : short}` };
+  return { short, full: message`${say.clientIds(ids)} ${where} ${hosts.length === 1 ? say.listed(hosts.map(say.host)) : short}` };
 }
 
 function serverNames(cluster: Cluster, servers: readonly Server[]): EndNames {
@@ -67,21 +65,30 @@ export function fromAndTo({ names }: Parties, sender: Side | null | undefined): 
   return sender === 'server' ? [names.server, names.client] : [names.client, names.server];
 }
 
-/** The fields of a fault's finding, except for its title, text and harm. */
-export function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, servers }: Parties) {
+/** One finding for each fault of these kinds. `describe` gets the fields that it may override. */
+export function perFault(
+  cluster: Cluster,
+  kinds: readonly PathFault['kind'][],
+  describe: (fault: PathFault, parties: Parties, fields: ReturnType<typeof faultFields>) => OwnFields,
+): Finding[] {
+  return faultsOf(cluster, ...kinds).map((fault) => {
+    const parties = partiesOf(cluster, fault);
+    const fields = faultFields(cluster, fault, parties);
+    return { ...fields, ...describe(fault, parties, fields) };
+  });
+}
+
+function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, servers }: Parties) {
   const { stalls, episodes, first, millis, kind } = fault;
   const [{ host, server }] = fault.paths;
-  const presumedMillis = Math.max(
-    millis,
-    maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis),
-  );
+  const presumedMillis = maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis);
   // Drops of idle connections may be far apart in time, so they must not explain symptoms that occur in between.
   const isLasting = kind !== 'idle-drop' || stalls.length === 1;
   return {
     count: stalls.length + sumOf(episodes, ({ events }) => events),
     first,
     last: spanOf([...stalls, ...episodes]).last,
-    until: instantAt(secondsOf(first) + (presumedMillis || 0) / 1000),
+    until: instantAt(secondsOf(first) + (Math.max(millis, presumedMillis) || 0) / 1000),
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
     ...(clients[0] && { clientId: clients[0].id }),
@@ -139,10 +146,7 @@ export function othersServed(cluster: Cluster, fault: PathFault): Message | null
  */
 export function idleBefore({ capture }: Cluster, stalls: readonly Stall[]): Message {
   const whole = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
-  const millis = (whole.length > 0 ? whole : stalls).reduce(
-    (least, { idleMillis }) => Math.min(least, idleMillis),
-    Number.POSITIVE_INFINITY,
-  );
+  const millis = (whole.length > 0 ? whole : stalls).map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));
   const which = stalls.length === 1 ? 'connection' : say.counted(stalls.length, 'connection');
   return message`the ${which} had been idle for ${say.duration(millis)}${whole.length === 1 && stalls.length === 1 ? '' : ' or more'}`;
 }
