@@ -104,11 +104,11 @@ function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[],
         flow.records,
         sumOf(inTopic, (each) => abortedRecordsRead(cluster, each)),
       );
-    const read = { flow, topic, group, deliveries, recordsAborted };
-    if (topic === null) return { ...read, recordsAgain: 0, commits: own[0] ?? null };
+    // Both objects are written out, because a spread takes several times the memory for each of a client's many topics.
+    if (topic === null) return { flow, topic, group, deliveries, recordsAborted, recordsAgain: 0, commits: own[0] ?? null };
     const counts = { sent: sumOf(own, ({ sent }) => sent), refused: sumOf(own, ({ refused }) => refused) };
     const isKnown = own.length > 0 || wouldShowCommit(cluster, profile, members, flow, group);
-    return { ...read, recordsAgain: recordsAgain(flow, inTopic), commits: isKnown ? counts : null };
+    return { flow, topic, group, deliveries, recordsAborted, recordsAgain: recordsAgain(flow, inTopic), commits: isKnown ? counts : null };
   });
 }
 
