@@ -503,17 +503,17 @@ test('max.partition.fetch.bytes comes from the first Fetch that names a partitio
 
 // biome-ignore format: a table
 for (const [name, version, expected] of [
-  ['apache-kafka-java', '4.1.0', /fetch\.max\.wait\.ms=250[^(]*$/],
-  ['librdkafka', '2.3.0', /fetch\.wait\.max\.ms=250[^(]*$/],
-  ['confluent-kafka-python', '2.16.2-rdkafka-2.16.0', /fetch\.wait\.max\.ms=250[^(]*$/],
-  ['sarama', 'v1.45.0', /fetch\.max\.wait\.ms=250.* \(Java client keys\)$/],
+  ['apache-kafka-java', '4.1.0', /fetch\.max\.wait\.ms=321[^(]*$/],
+  ['librdkafka', '2.3.0', /fetch\.wait\.max\.ms=321[^(]*$/],
+  ['confluent-kafka-python', '2.16.2-rdkafka-2.16.0', /fetch\.wait\.max\.ms=321[^(]*$/],
+  ['sarama', 'v1.45.0', /fetch\.max\.wait\.ms=321.* \(Java client keys\)$/],
 ] as const) {
   test(`the settings of ${name} have keys that it accepts, or say whose keys they are`, async (t) => {
-    const connection = app(1, apiVersions(0, name, version), read(1, 0, { fields: { maxWaitMs: 250 } }));
+    const connection = app(1, apiVersions(0, name, version), read(1, 0, { fields: { maxWaitMs: 321 } }));
     const path = scratchFile(t, 'a.pcap', captureOf(connection));
     for (const rows of [[], ['--rows', 'profile']])
       t.regex(/Settings.*/.exec((await runCli(['summary', ...rows, '-f', 'table', path])).stdout)?.[0] ?? '', expected);
-    t.is((await profileOf(connection)).configs['fetch.max.wait.ms'], '250');
+    t.is((await profileOf(connection)).configs['fetch.max.wait.ms'], '321');
   });
 }
 
