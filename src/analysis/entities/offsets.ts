@@ -18,10 +18,10 @@ export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group' |
   readonly atEnd?: CommittedOffset | undefined;
 }
 
-type Counts = Pick<Cluster, 'offsets' | 'traffic'>;
+type OffsetStores = Pick<Cluster, 'offsets' | 'traffic'>;
 
 /** The committed offsets, one for each group and partition. `counts` may be the stores as they were at an earlier time. */
-export function committedOffsetsOf(cluster: Cluster, counts: Counts = cluster): readonly CommittedOffset[] {
+export function committedOffsetsOf(cluster: Cluster, counts: OffsetStores = cluster): readonly CommittedOffset[] {
   if (counts.offsets === cluster.offsets) return allOffsets(cluster);
   const atEnd = new Map(allOffsets(cluster).map((offset) => [keyOf(offset), offset]));
   return resolvedOffsets(cluster, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
@@ -32,7 +32,7 @@ export const offsetsByGroup = derived((cluster) => indexed(allOffsets(cluster), 
 /** By the client that committed last. */
 export const offsetsByCommitter = derived((cluster) => indexed(allOffsets(cluster), ({ committer }) => committer?.client));
 
-function resolvedOffsets(cluster: Cluster, { offsets, traffic }: Counts): CommittedOffset[] {
+function resolvedOffsets(cluster: Cluster, { offsets, traffic }: OffsetStores): CommittedOffset[] {
   const logs = logsOf(cluster, traffic);
   const resolved = Array.from(offsets.all(), (stored): CommittedOffset => {
     const offset = withPartition(cluster, stored, stored.server);

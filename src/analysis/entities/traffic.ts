@@ -15,7 +15,7 @@ export function codecsText(codecs: number): string | null {
 }
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */
-export function isInDoubt({ commits, unsettledCommits }: Counts<GroupOffset>): boolean {
+export function isInDoubt({ commits, unsettledCommits }: WithoutNames<GroupOffset>): boolean {
   return unsettledCommits > (commits > 0 ? 1 : 0);
 }
 
@@ -44,9 +44,9 @@ export function merged<Item, Key>(
 }
 
 /** The counts of a fact, without what it is about. */
-type Counts<Fact> = Omit<Fact, 'topic' | 'partition' | 'group' | 'clientSerial'>;
+type WithoutNames<Fact> = Omit<Fact, 'topic' | 'partition' | 'group' | 'clientSerial'>;
 
-export function joinFlows<Item extends Counts<Flow>>(one: Item, other: Item): Item {
+export function joinFlows<Item extends WithoutNames<Flow>>(one: Item, other: Item): Item {
   const errors = new Map(one.errors);
   for (const [code, count] of other.errors ?? []) errors.set(code, count + (errors.get(code) ?? 0));
   return {
@@ -69,7 +69,7 @@ export function joinFlows<Item extends Counts<Flow>>(one: Item, other: Item): It
   };
 }
 
-export function joinLogs<Item extends Counts<PartitionLog>>(one: Item, other: Item): Item {
+export function joinLogs<Item extends WithoutNames<PartitionLog>>(one: Item, other: Item): Item {
   const highWatermark = one.highWatermark.joined(other.highWatermark);
   const latest = highWatermark.seen === one.highWatermark.seen ? one : other;
   return {
@@ -89,7 +89,7 @@ export function joinLogs<Item extends Counts<PartitionLog>>(one: Item, other: It
   };
 }
 
-export function joinCommittedOffsets<Item extends Counts<GroupOffset>>(one: Item, other: Item): Item {
+export function joinCommittedOffsets<Item extends WithoutNames<GroupOffset>>(one: Item, other: Item): Item {
   const latest = later(one.committer, other.committer) === one.committer ? one : other;
   const { unsettledCommits } = [one, other].find(isInDoubt) ?? latest;
   return { ...latest, committed: one.committed.joined(other.committed), commits: one.commits + other.commits, unsettledCommits };
