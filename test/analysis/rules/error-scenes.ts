@@ -167,7 +167,7 @@ export const errorScenes: readonly Scene[] = [
       'problem: The cluster refused 2 records after an ACL on topic "ord" (a prefix) was created | ' +
       'Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). ' +
       'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
-      'As far as the capture shows, this still held at its end, 1 s later.',
+      'As far as the capture shows, the change still held at its end, 1 s later.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
   },
@@ -181,7 +181,7 @@ export const errorScenes: readonly Scene[] = [
       'It was probably the first ACL on topic "orders", but the capture shows only some of the ACLs. ' +
       'With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. ' +
       'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
-      'As far as the capture shows, this still held at its end, 1 s later.',
+      'As far as the capture shows, the change still held at its end, 1 s later.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
   },
@@ -289,7 +289,7 @@ export const errorScenes: readonly Scene[] = [
     script:
       'notice: Quota request_percentage was set for user "bob" | ' +
       'Client "ops" set the quota request_percentage of user "bob" to 5 percent of a thread. ' +
-      'As far as the capture shows, this still held at its end, less than 1 s later.',
+      'As far as the capture shows, the change still held at its end, less than 1 s later.',
     also: ['request-refused'],
     nearMiss: [twoQuotas(42)],
   },

@@ -91,7 +91,8 @@ export function accessOutcomeSentence(cluster: Cluster, operations: NonEmpty<Ope
   const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
   const replacement = operations.length === 1 ? first.replacement() : undefined;
   const times = operations.map(({ origin }) => origin.first);
-  if (replaced === 0 && replacement === undefined) return untilEndSentence(cluster, plain('this still held'), times);
+  if (replaced === 0 && replacement === undefined)
+    return untilEndSentence(cluster, message`${operations.length === 1 ? 'the change' : 'the changes'} still held`, times);
   if (outcomes.some(({ target }) => target !== first.target))
     return message`${replaced} of these ${outcomes.length} changes no longer held at the end of the capture`;
   const { end } = first;

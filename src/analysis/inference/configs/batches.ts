@@ -17,14 +17,18 @@ export interface Batch {
 }
 
 /** The cluster, the client and the type of resource of a change. Changes that differ in these never share a finding. */
-export function originOf(cluster: Cluster, { server, by, resource }: Pick<ConfigChange, 'server' | 'by' | 'resource'>): unknown[] {
+export function senderKeyOf(cluster: Cluster, { server, by, resource }: Pick<ConfigChange, 'server' | 'by' | 'resource'>): unknown[] {
   return [clusterIdOf(cluster, server), by?.client.serial, resource.type];
 }
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(cluster: Cluster, changes: readonly ConfigChange[]): Batch[] {
   const requests = indexed(changes, (change) => change.by ?? change);
-  const byKeys = grouped(requests.values(), (parts) => [originOf(cluster, parts[0]), parts[0].by?.principal, parts.map(({ key }) => key)]);
+  const byKeys = grouped(requests.values(), (parts) => [
+    senderKeyOf(cluster, parts[0]),
+    parts[0].by?.principal,
+    parts.map(({ key }) => key),
+  ]);
   return byKeys
     .flatMap((group): Batch[] => {
       const variants = grouped(group, (parts) =>

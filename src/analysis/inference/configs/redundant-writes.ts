@@ -3,7 +3,7 @@ import { isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { isAccepted, isCreation, replacesAll } from '../../model/configs/causes.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
-import { type Changes, originOf } from './batches.ts';
+import { type Changes, senderKeyOf } from './batches.ts';
 
 /** Whether the capture shows which overrides a resource had before a write. */
 export function hasKnownOverrides({ resource, first, server }: ConfigWrite, { configs }: Cluster): boolean {
@@ -24,5 +24,5 @@ export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], cluster: Cluster): Changes[] {
   const redundant = changes.filter(({ by }) => redundantWrites(cluster).has(by));
-  return grouped(redundant, (change) => [originOf(cluster, change), change.by?.principal]);
+  return grouped(redundant, (change) => [senderKeyOf(cluster, change), change.by?.principal]);
 }

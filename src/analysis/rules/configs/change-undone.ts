@@ -11,7 +11,7 @@ import {
   verbOf,
 } from '../../findings/wording/config-changes.ts';
 import { endSentences } from '../../findings/wording/config-outcomes.ts';
-import { originOf } from '../../inference/configs/batches.ts';
+import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/config-harm.ts';
 import { elapsed } from '../../instants.ts';
 import { agree } from '../../model/configs/values.ts';
@@ -28,7 +28,7 @@ export const changeUndone: Rule = {
       'state.',
   },
   *find(cluster) {
-    for (const conflicts of grouped(conflictingWrites(cluster), ([one, other]) => [originOf(cluster, one), other?.by?.client.serial])) {
+    for (const conflicts of grouped(conflictingWrites(cluster), ([one, other]) => [senderKeyOf(cluster, one), other?.by?.client.serial])) {
       const [original, undo = original] = conflicts[0];
       const changes = conflicts.flat();
       const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));

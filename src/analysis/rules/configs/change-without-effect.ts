@@ -16,7 +16,7 @@ import {
   valueMessage,
 } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import { type Changes, originOf } from '../../inference/configs/batches.ts';
+import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { isMissing } from '../../inference/configs/outcomes.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -40,7 +40,7 @@ export const changeWithoutEffect: Rule = {
   *find(cluster) {
     const all = cluster.configs.changes();
     const alike = (changes: readonly ConfigChange[], identity: (change: ConfigChange, misplaced: string | null) => unknown) =>
-      grouped(changes, (change) => [originOf(cluster, change), identity(change, misplacedText(change.resource.type, change.key))]);
+      grouped(changes, (change) => [senderKeyOf(cluster, change), identity(change, misplacedText(change.resource.type, change.key))]);
     // topic-differs reports the values that a new topic did not get.
     const notApplied = all.filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
     for (const changes of alike(notApplied, ({ key, from, to }, misplaced) => [key, misplaced ?? from.value, to.isSet])) {

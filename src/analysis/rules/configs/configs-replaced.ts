@@ -5,7 +5,7 @@ import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { originOf } from '../../inference/configs/batches.ts';
+import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
 import { isAccepted } from '../../model/configs/causes.ts';
 import type { ConfigWrite } from '../../model/configs/facts.ts';
@@ -24,7 +24,7 @@ export const configsReplaced: Rule = {
     const isBlind = (write: ConfigWrite) => !resetting.has(write) && !hasKnownOverrides(write, cluster);
     const blind = cluster.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && isBlind(write));
     const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
-    for (const writes of grouped(blind, (by) => [originOf(cluster, { ...by, by }), by.principal, keysOf(by)])) {
+    for (const writes of grouped(blind, (by) => [senderKeyOf(cluster, { ...by, by }), by.principal, keysOf(by)])) {
       const [first] = writes;
       yield {
         ...writeFinding(cluster, writes, keysOf(first)),
