@@ -11,7 +11,7 @@ import type { ProfileSample } from './profile-sample.ts';
 import type { TablePrinter } from './table.ts';
 
 /** Lines available for profiles. With the heading of `summary` above and two commands below, they fit a terminal of 24 lines. */
-const SCREEN_LINES = 13;
+const SCREEN_LINES = 11;
 
 /** `short` omits minor and default settings. `title` is only the first line. */
 type Form = 'full' | 'short' | 'title';
@@ -69,7 +69,17 @@ function blocksThatFit(rows: readonly ProfileRow[], printer: TablePrinter, cells
 /** How many requests, topics, groups and network paths were checked for findings. Empty if there were none. */
 export function checkedText(rows: readonly SummaryRow[]): string {
   const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
-  const { topics = 0, groups = 0 } = rows.find((row) => row.type === 'capture') ?? {};
+  const totals = rows.find((row) => row.type === 'capture');
+  // The totals count what has traffic or commits, but the tables may also name new topics, and groups that only rebalanced.
+  const named = (names: readonly string[]) => new Set(names).size;
+  const topics = Math.max(
+    totals?.topics ?? 0,
+    named(rows.flatMap((row) => (row.type === 'topic' || row.type === 'created' ? row.topic : []))),
+  );
+  const groups = Math.max(
+    totals?.groups ?? 0,
+    named(rows.flatMap((row) => (row.type === 'group' || row.type === 'rebalance' ? row.group : []))),
+  );
   const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
   const counted = (count: number, noun: string) => count > 0 && many(count, noun);
   return clauses(

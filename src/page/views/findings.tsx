@@ -32,9 +32,9 @@ export function Findings() {
   return (
     <section id="findings" aria-label="Findings">
       {problems === 0 && (
-        <p class={isComplete ? 'verdict clear' : 'verdict'}>
+        <p class={isComplete ? 'verdict complete' : 'verdict'}>
           {isComplete
-            ? 'No known fault found in this capture.'
+            ? 'No known fault found in this capture. Other faults are possible: look at the topic, group or client that you care about.'
             : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}

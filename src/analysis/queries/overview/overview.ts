@@ -3,6 +3,7 @@
 
 import { sumOf } from '../../../base/collections.ts';
 import { plain } from '../../../contract/message.ts';
+import { withoutNormalEnd } from '../../../contract/normal-end.ts';
 import type { Chart, ClientProfile, Overview } from '../../../contract/overview.ts';
 import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../../contract/profile-words.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
@@ -61,7 +62,7 @@ function clientProfiles(context: OverviewContext, { scope, captures, showRow }: 
   const text = (words: string) => context.text(plain(words));
   return context
     .take(unusualFirst(profileRows(scope, new PacketNames(captures))), MAX_PAGE_ROWS, 'client')
-    .map(showRow)
+    .map((row) => withoutNormalEnd(showRow(row)))
     .map((row) => ({
       title: text(profileTitle(row)),
       identity: text(identityTexts(row).join(', ')),
