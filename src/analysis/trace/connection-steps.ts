@@ -4,16 +4,11 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
-import type { Connection } from '../entities/connections.ts';
-import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
 import { heartbeatApis, SLOW_MILLIS } from './classify.ts';
 import { type ConnectionEvent, connectionEventEntry, type Entry, mergeRules } from './step.ts';
-
-/** Long enough for a TLS handshake and a failed login, but too short for real work. */
-const BRIEF_MILLIS = 2000;
 
 const memberApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
@@ -126,14 +121,4 @@ export function closeEntry(
     { client, server, first: at, last: at },
     { text, notes: [moment], ...(isOfMember && { memberStream: stream }) },
   );
-}
-
-/** Describes the stage at which a connection without a readable request was closed; empty if that is not notable. */
-export function unreadCloseMoment(connection: Connection): string {
-  const { attempts, clientBytes, serverBytes, outcome, first, ended } = connection;
-  if (clientBytes + serverBytes === 0) return 'with no data in the capture';
-  if (attempts === 0) return '';
-  if (serverBytes === 0 && outcome === 'closed-by-server') return 'without a reply';
-  if (isHandshakeUnfinished(connection)) return 'during the TLS handshake';
-  return elapsed(first, ended) < BRIEF_MILLIS ? `within ${durationText(BRIEF_MILLIS)}` : '';
 }

@@ -6,11 +6,12 @@ import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } 
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
+import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
 import { stalls } from '../inference/network/paths.ts';
 import { elapsed, inOrder, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { connectionsText, unreadCloseMoment } from './connection-steps.ts';
+import { connectionsText } from './connection-steps.ts';
 import { connectionEventEntry, type Entry, type MergeRule, mergeRules } from './step.ts';
 
 export interface NetworkEntry extends Entry {
@@ -18,6 +19,18 @@ export interface NetworkEntry extends Entry {
 }
 
 const CLOSERS = { 'closed-by-client': 'client', 'closed-by-server': 'server', 'reset-by-network': 'a firewall or proxy' };
+
+/** Long enough for a TLS handshake and a failed login, but too short for real work. */
+const BRIEF_MILLIS = 2000;
+
+/** The stages at which a connection without a readable request may be closed. */
+const STAGES = {
+  empty: 'with no data in the capture',
+  unanswered: 'without a reply',
+  handshake: 'during the TLS handshake',
+  brief: `within ${durationText(BRIEF_MILLIS)}`,
+  other: '',
+};
 
 type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
@@ -38,21 +51,24 @@ export function networkEntries(
   return inOrder([
     ...[...alerts].flatMap(({ alert, ...ends }) => {
       const text = `TLS alert ${alert.name}: the ${alert.from} ${alert.words}`;
-      return carriesKafka(cluster, ends.server) ? entry(ends, mergeRules.fault, alert.at, alert.at, (count) => times(text, count)) : [];
+      return carriesKafka(cluster, ends.server)
+        ? entry(ends, ['alert', alert.from, alert.name], mergeRules.fault, alert.at, alert.at, (count) => times(text, count))
+        : [];
     }),
     ...unread.flatMap(unreadEntries),
     // If the requests are readable, their own steps already distinguish a late response from a long poll.
     ...stalls(cluster).flatMap((stall) => {
       if (stall.kind === 'unanswered' && isRead(stall.stream)) return [];
       const mergeRule = stall.kind === 'unanswered' ? mergeRules.connect : mergeRules.fault;
-      // Stalls of the same number of whole seconds fold into one step.
       const foldedText = stallText(stall, `at least ${durationText(Math.floor(stall.millis / 1000) * 1000)}`);
       const exactText = stallText(stall, `${stall.outcome === 'recovered' ? '' : 'at least '}${durationText(stall.millis)}`);
       const where = wireshark(packets, stall);
       const text = (count: number) => (count === 1 ? `${exactText}; ${where}` : `${times(foldedText, count)}; the first in ${where}`);
-      const key = `${stall.outcome === 'recovered'} ${foldedText}`;
       const isStall = stall.kind === 'zero-window' || stall.kind === 'unacknowledged';
-      return { ...entry(stall, mergeRule, stall.first, stall.last, text), key, connectionEvent: { text, notes: [], isStall } };
+      return {
+        ...entry(stall, stallFacts(stall), mergeRule, stall.first, stall.last, text),
+        connectionEvent: { text, notes: [], isStall },
+      };
     }),
     ...pathFaults(cluster).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
   ]);
@@ -61,11 +77,11 @@ export function networkEntries(
 /** One step for the whole episode, and one for each of its first events. */
 function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntry[] {
   const { kind, first, last, examples } = episode;
-  const step = (event: Ends, from: PacketPosition, to: PacketPosition, text: string) =>
-    entry(event, mergeRules.fault, from, to, () => text);
+  const step = (label: string, event: Ends, from: PacketPosition, to: PacketPosition, text: string) =>
+    entry(event, [label, kind, event.stream, from.number, to.number], mergeRules.fault, from, to, () => text);
   return [
-    ...examples.slice(0, 1).map((event) => step(event, first, last, episodeText(episode))),
-    ...examples.map((event) => step(event, event.first, event.last, `${eventText(kind, event)}; ${wireshark(packets, event)}`)),
+    ...examples.slice(0, 1).map((event) => step('episode', event, first, last, episodeText(episode))),
+    ...examples.map((event) => step('event', event, event.first, event.last, `${eventText(kind, event)}; ${wireshark(packets, event)}`)),
   ];
 }
 
@@ -89,14 +105,19 @@ function wireshark(packets: PacketNames, { client, first, last }: Pick<Stall, 'c
   return `Wireshark${file}: ${portPacketsFilter(client, first.number, first.capture === last.capture ? last.number : null)}`;
 }
 
+/** Entries with equal `facts` may fold into one step. */
 function entry(
   { stream, client, server }: Ends,
+  facts: readonly unknown[],
   mergeRule: MergeRule,
   first: PacketPosition,
   last: PacketPosition,
   text: (count: number) => string,
 ): NetworkEntry {
-  return { ...connectionEventEntry(text(1), mergeRule, { client, server: server.address, first, last }, { text, notes: [] }), stream };
+  return {
+    ...connectionEventEntry(facts.join(' '), mergeRule, { client, server: server.address, first, last }, { text, notes: [] }),
+    stream,
+  };
 }
 
 function times(text: string, count: number): string {
@@ -105,24 +126,50 @@ function times(text: string, count: number): string {
 
 function unreadEntries(facts: Connection): NetworkEntry[] {
   const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, outcome, isReset } = facts;
-  if (outcome === 'refused') return [entry(facts, mergeRules.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
+  if (outcome === 'refused')
+    return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
   if (outcome === 'unanswered')
-    return [entry(facts, mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
+    return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
   const isEmpty = clientBytes + serverBytes === 0;
   const closer = outcome === 'open' ? '' : `${CLOSERS[outcome]} ${isReset ? 'reset' : 'closed'}`;
   if (isEmpty && attempts > 0 && ended !== null) {
     const mergeRule = outcome === 'closed-by-client' ? mergeRules.background : mergeRules.fault;
-    return [entry(facts, mergeRule, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`)];
+    return [
+      entry(facts, ['empty', outcome, isReset], mergeRule, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`),
+    ];
   }
   const content = isEmpty ? 'no data' : isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
   const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${connectionsText(count)} (${content})`;
   const entries: NetworkEntry[] = [];
-  if (attempts === 0 && !isEmpty) entries.push(entry(facts, mergeRules.background, first, last, opening));
-  if (attempts > 0 && (!isEmpty || answer !== null)) entries.push(entry(facts, mergeRules.connect, first, first, opening));
-  const when = unreadCloseMoment(facts);
+  if (attempts === 0 && !isEmpty)
+    entries.push(entry(facts, ['used', isTls(clientFirstBytes)], mergeRules.background, first, last, opening));
+  if (attempts > 0 && (!isEmpty || answer !== null))
+    entries.push(entry(facts, ['opened', isEmpty, isTls(clientFirstBytes)], mergeRules.connect, first, first, opening));
+  const stage = closingStageOf(facts);
   if (ended !== null)
-    entries.push(entry(facts, mergeRules.close, ended, ended, (count) => joined(' ', closer, connectionsText(count), when)));
+    entries.push(
+      entry(facts, [outcome, isReset, stage], mergeRules.close, ended, ended, (count) =>
+        joined(' ', closer, connectionsText(count), STAGES[stage]),
+      ),
+    );
   return entries;
+}
+
+function closingStageOf(connection: Connection): keyof typeof STAGES {
+  const { attempts, clientBytes, serverBytes, outcome, first, ended } = connection;
+  if (clientBytes + serverBytes === 0) return 'empty';
+  if (attempts === 0) return 'other';
+  if (serverBytes === 0 && outcome === 'closed-by-server') return 'unanswered';
+  if (isHandshakeUnfinished(connection)) return 'handshake';
+  return elapsed(first, ended) < BRIEF_MILLIS ? 'brief' : 'other';
+}
+
+/** Stalls fold into one step if they lasted the same number of whole seconds, and have the same evidence. */
+function stallFacts({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: Stall): unknown[] {
+  const seconds = kind === 'foreign-reset' ? 0 : Math.floor(millis / 1000);
+  const sizes = evidence && evidence.lostBytes >= FULL_SIZE_BYTES && [evidence.lostBytes, evidence.sackedBytes, evidence.recoveryBytes];
+  const signs = evidence && [evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu];
+  return [kind, sender, outcome === 'recovered', seconds, evidence && retransmissions, ttls, sizes, signs];
 }
 
 function stallText(stall: Stall, time: string): string {

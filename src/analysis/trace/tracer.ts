@@ -125,7 +125,12 @@ export class Tracer {
     const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, origin);
     if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.client.id)) return;
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
-    const entry = connectionEventEntry(text(1), mergeRules.lookup, { ...connection, first, last }, { text, notes: [] });
+    const entry = connectionEventEntry(
+      response ? 'answered' : 'unanswered',
+      mergeRules.lookup,
+      { ...connection, first, last },
+      { text, notes: [] },
+    );
     this.#add(client, { ...entry, apiKey });
   }
 
