@@ -1,4 +1,4 @@
-import type { ProfileRow } from './profile-row.ts';
+import type { ProfileRow, Software } from './profile-row.ts';
 import { isJavaClient, isLibrdkafka, type SettingKey } from './profile-settings.ts';
 
 type Defaults = { readonly [Key in SettingKey]?: readonly string[] };
@@ -7,9 +7,11 @@ type Defaults = { readonly [Key in SettingKey]?: readonly string[] };
 export interface ClientLibrary {
   readonly name: string;
   readonly defaults: Defaults;
+  /** Matches the versions that have only the first values. Any of the values may be the default of another version. */
+  readonly latest?: RegExp;
 }
 
-/** `ProducerConfig` and `ConsumerConfig`. The second values are those of 2.8 and earlier. */
+/** `ProducerConfig` and `ConsumerConfig` of 3.9 to 4.4. The second values are those of 2.8 and earlier. */
 const java = {
   acks: ['all', '1'],
   'enable.idempotence': ['true', 'false'],
@@ -25,20 +27,17 @@ const java = {
   'partition.assignment.strategy': ['range,cooperative-sticky', 'range'],
 } as const satisfies Defaults;
 
-/** `ProducerConfig` and `ConsumerConfig` of Kafka 3.9 to 4.4. */
-export const JAVA_CLIENT: ClientLibrary = {
-  name: 'the Java client',
-  defaults: Object.fromEntries(Object.entries(java).map(([key, [value]]) => [key, [value]])),
-};
+function withOneValue({ name, defaults }: ClientLibrary, which: 0 | -1): ClientLibrary {
+  return { name, defaults: Object.fromEntries(Object.entries(defaults).map(([key, values]) => [key, [values.at(which)]])) };
+}
 
-const OLD_JAVA_CLIENT: ClientLibrary = {
-  name: JAVA_CLIENT.name,
-  defaults: Object.fromEntries(Object.entries(java).map(([key, values]) => [key, values.slice(-1)])),
-};
+export const JAVA_CLIENT = withOneValue({ name: 'the Java client', defaults: java }, 0);
+const OLD_JAVA_CLIENT = withOneValue({ name: JAVA_CLIENT.name, defaults: java }, -1);
 
 /** CONFIGURATION.md and CHANGELOG.md of 2.12.0. */
 const LIBRDKAFKA: ClientLibrary = {
   name: 'librdkafka',
+  latest: /(^|rdkafka-)v?[2-9]\.[^-]*$/,
   defaults: {
     ...java,
     acks: ['all'],
@@ -55,6 +54,7 @@ const libraries: Readonly<Record<string, ClientLibrary>> = {
   // config.go of 1.30.0 and 1.62.0
   sarama: {
     name: 'sarama',
+    latest: /^v1\.(6[2-9]|[7-9]\d)\./,
     defaults: {
       ...java,
       acks: ['1'],
@@ -93,7 +93,11 @@ const libraries: Readonly<Record<string, ClientLibrary>> = {
     },
   },
   // producer/kafka.py and consumer/group.py of 2.0.2 to 3.0.13
-  'kafka-python': { name: 'kafka-python', defaults: { ...java, 'partition.assignment.strategy': ['range,roundrobin'] } },
+  'kafka-python': {
+    name: 'kafka-python',
+    latest: /^[3-9]\./,
+    defaults: { ...java, 'partition.assignment.strategy': ['range,roundrobin'] },
+  },
   // producer/producer.py and consumer/consumer.py of 0.15.0. Its rebalance timeout defaults to its session timeout.
   aiokafka: {
     name: 'aiokafka',
@@ -110,13 +114,17 @@ const libraries: Readonly<Record<string, ClientLibrary>> = {
 
 /** The library of a client; null if it isn't one whose defaults we know. */
 export function libraryOf({ software, clientId }: Pick<ProfileRow, 'software' | 'clientId'>): ClientLibrary | null {
-  const found = new Set(
-    software?.map((each) => {
-      if (isJavaClient(each)) return each.version.startsWith('2.') ? OLD_JAVA_CLIENT : JAVA_CLIENT;
-      return isLibrdkafka(each) ? LIBRDKAFKA : Object.entries(libraries).find(([name]) => name === each.name)?.[1];
-    }) ?? [Object.entries(libraries).find(([name]) => clientId === name || clientId?.startsWith(`${name}-`))?.[1]],
-  );
-  return found.size === 1 ? ([...found][0] ?? null) : null;
+  if (software === null)
+    return Object.entries(libraries).find(([name]) => clientId === name || clientId?.startsWith(`${name}-`))?.[1] ?? null;
+  const [first = null, ...others] = software.map(libraryNamed);
+  return others.every((other) => other?.name === first?.name) ? first : null;
+}
+
+function libraryNamed(software: Software): ClientLibrary | null {
+  const { name, version } = software;
+  if (isJavaClient(software)) return version.startsWith('2.') ? OLD_JAVA_CLIENT : JAVA_CLIENT;
+  const library = isLibrdkafka(software) ? LIBRDKAFKA : Object.hasOwn(libraries, name) ? libraries[name] : undefined;
+  return library?.latest?.test(version) ? withOneValue(library, 0) : (library ?? null);
 }
 
 /** The default values of a setting; none for a setting without a default, such as `group.id`. */

@@ -1,8 +1,9 @@
-import { GAP, NARROWEST } from './layout.ts';
+import { indexed } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
 import type { Description, Section } from '../../contract/description.ts';
 import type { Message } from '../../contract/message.ts';
 import type { Cells } from './cells.ts';
+import { GAP, NARROWEST } from './layout.ts';
 import type { TablePrinter } from './table.ts';
 
 /** The height of a page. */
@@ -39,7 +40,8 @@ export function showDescription(page: Description, view: DescriptionView, printe
     ...introduction.map((text) => cells.muted(text)),
     ...(page.caveats ?? []).map((caveat) => cells.notable(view.text(caveat))),
   ];
-  const related = [...new Map(page.related.map((words) => [words[0], words] as const).reverse()).values()].reverse();
+  // One page of each kind.
+  const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);
   const commands = related.slice(0, RELATED_PAGES).flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
   const [top, bottom] = [head, commands].map((all) => all.map((cell) => printer.text(cell)).join('')) as [string, string];
   const render = (shown: Shown) => Object.assign(shown, { text: sectionText(shown, view, printer, cells) });
@@ -94,8 +96,13 @@ function sectionText(
   const notes = [note && view.text(note), omitted > 0 && `${many(omitted, 'more line')} with --full`];
   const lines = facts.slice(0, factCount).map((fact) => printer.indented(cells.plain(view.text(fact))));
   const mostColumns = Math.floor((printer.width ?? Number.POSITIVE_INFINITY) / (NARROWEST + GAP));
-  const fitting = columns.map((column, at) => ({ ...column, isExtra: at >= mostColumns || (column.isExtra === true && Number.isFinite(view.lines)) }));
+  const fitting = columns.map((column, at) => ({
+    ...column,
+    isExtra: at >= mostColumns || (column.isExtra === true && Number.isFinite(view.lines)),
+  }));
   const heading = { title, note: notes.filter(Boolean).join('; ') };
   const shown = rows.filter((row) => kept.has(row)).map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));
-  return (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns: fitting, prose, rows: shown })) + lines.join('');
+  return (
+    (shown.length === 0 ? printer.heading(heading) : printer.print({ ...heading, columns: fitting, prose, rows: shown })) + lines.join('')
+  );
 }

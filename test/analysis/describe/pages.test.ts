@@ -126,7 +126,13 @@ const beginnings = [
 for (const [title, asked, began] of beginnings) {
   test.serial(`a group that began at ${title}`, async (t) => {
     const text = await page(t, ['--group', 'billing'], consumerConnection(member, [...asked], reads(1, 20, 5, 30), commits(3, 25)));
-    t.like(tableOf(text, 'Offsets')[0], { 'began at': began, 'read up to': '24', 'log end': '30', lag: '5', 'assigned to': 'reader' });
+    t.like(tableOf(text, 'Offsets')[0], {
+      'began at': began,
+      'last record read': '24',
+      'log end': '30',
+      lag: '5',
+      'assigned to': 'reader',
+    });
   });
 }
 
@@ -150,7 +156,7 @@ test.serial('members have their state at the end, and a client that commits with
     ),
   };
   const text = await page(t, ['--group', 'billing'], consumerConnection(member, heartbeat(1), leave(2, 'member-1', 'done')), tool);
-  t.like(tableOf(text, 'Members')[0], { client: 'reader', 'subscribed to': 'orders', assigned: 'orders [0]' });
+  t.like(tableOf(text, 'Members')[0], { client: 'reader', 'subscribed to': 'orders', 'last assigned': 'orders [0]' });
   t.regex(textOf(text, 'Members'), /left at .* 1 member left with the reason "done"\. Client "tool" committed offsets without joining/);
 });
 
@@ -174,6 +180,7 @@ test.serial("settings are compared with the defaults of the client's own library
     );
   t.deepEqual(await settings('apache-kafka-java', '4.1.0'), ['fetch.max.bytes', 'fetch.max.wait.ms', 'isolation.level']);
   t.deepEqual(await settings('librdkafka', '2.12.0'), ['fetch.max.bytes', 'fetch.wait.max.ms']);
+  t.deepEqual(await settings('sarama', 'v1.62.0'), ['fetch.max.bytes', 'fetch.max.wait.ms', 'isolation.level']);
   t.deepEqual(await settings('sarama', 'v1.30.0'), ['fetch.max.bytes', 'isolation.level']);
 });
 
@@ -198,7 +205,7 @@ test.serial("the request before a close is compared with the client's other requ
     );
   t.regex(
     await errors(30_000),
-    /closed 1 connection .* after Produce v9 with acks=0\. That request had 30 kB; 2 other such requests averaged 2\.1 kB\./,
+    /closed 1 connection .* after Produce v9 with acks=0\. .* That request had 30 kB; 2 other such requests averaged 2\.1 kB\./,
   );
   t.notRegex(await errors(2100), /request had/);
 });
@@ -214,8 +221,8 @@ test.serial('connections are counted by what became of them', async (t) => {
     connectionFrom('shop', [], { syn: 'refused', closedAt: 4 }),
   );
   t.like(tableOf(text, 'Connections')[0], {
-    all: '5',
-    opened: '3',
+    total: '5',
+    'newly opened': '3',
     refused: '1',
     'closed by client': '1',
     'closed by server': '1',
@@ -276,7 +283,7 @@ test.serial('several matches give an index, and an unknown name gives the neares
     produce(0, { 'orders-0': { records: [batch(1)] }, 'orders-eu-0': { records: [batch(2)] }, 'other-0': { records: [batch(3)] } }),
   ];
   const index = await page(t, ['--topic', 'orders*'], { script });
-  t.regex(index, /^Several matches\n2 topics\n/);
+  t.regex(index, /^Several subjects match.*\n2 topics\n/);
   t.deepEqual(
     tableOf(index, 'Topics').map(({ topic }) => topic),
     ['orders-eu', 'orders'],
@@ -317,4 +324,15 @@ test.serial('a client and a resource together are refused', async (t) => {
   const { code, stderr } = await runCli(['describe', ...ORDERS, ...CLIENT, 'captures/kafka2.8-franz-v4.pcap']);
   t.is(code, 2);
   t.regex(stderr, /describe takes one subject/);
+});
+
+test.serial("a broker's page says when it was unavailable, and whether it was back in sync", async (t) => {
+  const availability = async (name: string) =>
+    textOf(await pageOf(['--resource', 'broker:1'], `test/data/cluster/${name}.pcap.gz`), 'Availability');
+  t.regex(
+    await availability('broker-killed'),
+    /was not seen to come back\..* out of the ISR of (\d+) partitions\. For \1 of them, no later/,
+  );
+  t.regex(await availability('healthy-rolling-restart'), /unavailable for [\d.]+ s\..* back in all of them/);
+  t.is(await availability('healthy-steady'), '');
 });

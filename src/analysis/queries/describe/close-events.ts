@@ -9,7 +9,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { stalls } from '../../inference/network/paths.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../instants.ts';
-import type { Origin } from '../../model/clients.ts';
+import type { Client, Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Unanswered } from '../../model/connections.ts';
 import type { Close } from '../../model/details/request-log.ts';
@@ -93,14 +93,16 @@ function closedConnections(facts: PageFacts, subjects: Subjects): Event[] {
   });
 }
 
+const clientsOf = (clients: readonly Client[]) => (clients.length > 2 ? say.clientOrCount(clients) : say.clients(clients));
+
 /** `broker 1 closed 5 connections of client "a"` */
 function openingOf({ cluster }: PageFacts, subjects: Subjects, closes: NonEmpty<Close>, closer: Close['by'] | 'network'): Message {
   const clients = unique(closes, ({ origin }) => origin.client);
   const brokers = say.brokers(closes.map(({ origin }) => brokerAt(cluster, origin.server)));
   const isOwnPage = soleClient(subjects) !== undefined;
   const what = message`${closes[0].beganWithReset ? 'reset' : 'closed'} ${say.counted(closes.length, 'connection')}`;
-  if (closer === 'client') return message`${isOwnPage ? 'the client' : say.clientsInBrief(clients)} ${what} to ${brokers}`;
-  const whose = isOwnPage ? [] : message` of ${say.clientsInBrief(clients)}`;
+  if (closer === 'client') return message`${isOwnPage ? 'the client' : clientsOf(clients)} ${what} to ${brokers}`;
+  const whose = isOwnPage ? [] : message` of ${clientsOf(clients)}`;
   return closer === 'server' ? message`${brokers} ${what}${whose}` : message`a firewall or proxy ${what}${whose} to ${brokers}`;
 }
 
@@ -122,6 +124,10 @@ function closeSentences({ cluster }: PageFacts, opening: Message, closes: NonEmp
   const isEarly = by === 'server' && counts.every((count) => count <= 2);
   return [
     message`${opening} ${moment}`,
+    // `KafkaApis.handleProduceRequest`
+    by === 'server' &&
+      request.declared?.acks === 0 &&
+      plain('with acks=0, closing the connection is how a broker reports that it refused records'),
     isEarly && message`that was request ${range(counts, say.number)} on the connection`,
     closes.every(({ isUnnegotiated }) => isUnnegotiated) && plain('the server had refused ApiVersions, and the client had not asked again'),
     ...contextOf(cluster, requests, 'closes'),

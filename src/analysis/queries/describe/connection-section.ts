@@ -39,7 +39,7 @@ function connectionColumns<Item>(facts: PageFacts, connectionsOf: (item: Item) =
     of: (item) => connectionsOf(item).filter((each) => outcomeOf(facts, each) === outcome).length || null,
   });
   return [
-    { heading: 'opened', of: (item) => connectionsOf(item).filter((each) => isOpenedIn(facts, each)).length },
+    { heading: 'newly opened', of: (item) => connectionsOf(item).filter((each) => isOpenedIn(facts, each)).length },
     counted('refused', 'refused'),
     counted('no answer', 'unanswered'),
     counted('closed by client', 'closed-by-client'),
@@ -72,7 +72,7 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
     byServer,
     [
       { heading: 'to', of: ([server]) => say.listener(cluster, server) },
-      { heading: 'all', of: ([, all]) => all.length },
+      { heading: 'total', of: ([, all]) => all.length },
       ...connectionColumns(facts, ([, all]: (typeof byServer)[number]) => all),
     ],
     {

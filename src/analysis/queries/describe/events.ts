@@ -17,7 +17,7 @@ export interface Event {
 }
 
 /** Events in order of time. */
-export function eventSection(facts: PageFacts, title: string, events: Event[], leftOut: Message | false = false): Section {
+export function eventSection(facts: PageFacts, title: string, events: Event[], note?: Message): Section {
   return table(
     facts,
     title,
@@ -28,7 +28,7 @@ export function eventSection(facts: PageFacts, title: string, events: Event[], l
     ],
     {
       prose: true,
-      note: say.joined('; ', events.length === 0 && plain('none seen'), leftOut),
+      note: note ?? (events.length === 0 ? plain('none seen') : undefined),
       weightOf: ({ weight }) => weight,
       toneOf: ({ tone }) => tone,
     },

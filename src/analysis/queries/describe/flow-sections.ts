@@ -89,7 +89,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? REFUSED : 0),
       facts: [
         ...duplicates.map(duplicateSentence),
-        ...flows.flatMap((flow) => writeSentences(flow, sentBy(flow))),
+        ...flows.flatMap((flow) => [...writeSentences(flow, sentBy(flow)), view.about !== 'client' && transactionSentence(facts, flow)]),
         uncountedSentence(flows),
       ],
     },
@@ -101,6 +101,17 @@ function duplicateSentence({ records, isProven, original, retry }: ReturnType<ty
     ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
     : plain('one of the copies got no acknowledgement');
   return message`${say.client(retry.origin.client)} sent ${say.counted(records, 'record')} twice; ${outcome}`;
+}
+
+/** A client's own page has its transactions in its profile. */
+function transactionSentence(
+  { cluster, scope }: PageFacts,
+  { origin, topic, transactionsCommitted, transactionsAborted }: Flow,
+): Message | false {
+  const hasOpen = scope.filter === null && Boolean(cluster.transactions.countsOf(origin.client)?.open);
+  if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return false;
+  const ended = message`${transactionsCommitted} committed, ${transactionsAborted} aborted`;
+  return message`transactions of ${say.client(origin.client)} in ${say.topic(topic)}: ${ended}${hasOpen ? '; it had one open at the end' : ''}`;
 }
 
 function writeSentences({ origin }: Flow, sent: PageFacts['sent']): Sentences {

@@ -6,6 +6,7 @@ import { assignedPartitions, subscribedTopics } from '../../entities/assignments
 import type { Group } from '../../entities/groups.ts';
 import * as say from '../../findings/say.ts';
 import { departuresWithoutLeaving } from '../../inference/connections/departures.ts';
+import { withSharedId } from '../../inference/consumers/consumers.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { elapsed } from '../../instants.ts';
@@ -19,7 +20,7 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
   const { cluster } = facts;
   const members = groups.flatMap((group) => facts.membersOf(group));
   const clients = new Set(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
-  const nameOf = clientNames([...clients]);
+  const nameOf = memberNames(cluster, members);
   const committers = facts.offsets.flatMap(({ group, member, committer }) =>
     committer && member === null && !clients.has(committer.client) && groups.includes(group) ? committer.client : [],
   );
@@ -30,10 +31,10 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
     members,
     [
       groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
-      { heading: 'client', of: (member) => nameOf(member.latest.client) },
+      { heading: 'client', of: nameOf },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
       { heading: 'subscribed to', of: (member) => subscriptionOf(cluster, member), isExpected: true },
-      { heading: 'assigned', of: (member) => assignmentOf(cluster, member), isExpected: true },
+      { heading: 'last assigned', of: (member) => assignmentOf(cluster, member), isExpected: true },
       { heading: 'joined', of: ({ isNew, origin }) => (isNew ? facts.when(origin.first) : null) },
       { heading: 'at the end', of: (member) => stateOf(facts, member, departures.get(member) ?? null) },
     ],
@@ -46,6 +47,15 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
       ],
     },
   );
+}
+
+/** A member is named by its client, and by its connection too if several processes share that client id. */
+function memberNames(cluster: Cluster, members: readonly Member[]): (member: Member) => Message {
+  const nameOf = clientNames(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
+  return (member) => {
+    const { client, endpoint } = member.latest;
+    return withSharedId(cluster).has(member) ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}` : nameOf(client);
+  };
 }
 
 function subscriptionOf(cluster: Cluster, member: Member): Message | null {
@@ -97,9 +107,11 @@ export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Se
   const rebalances = rebalancesOf(facts.cluster).filter(
     ({ group, first, last }) => groups.includes(group) && facts.scope.overlaps(first, last),
   );
-  const nameOf = clientNames(groups.flatMap((group) => facts.membersOf(group)).map(({ latest }) => latest.client));
-  const names = (members: readonly Member[]) =>
-    members.length === 0 ? null : say.listed(members.map(({ latest }) => nameOf(latest.client)));
+  const nameOf = memberNames(
+    facts.cluster,
+    groups.flatMap((group) => facts.membersOf(group)),
+  );
+  const names = (members: readonly Member[]) => (members.length === 0 ? null : say.listed(members.map(nameOf)));
   const millisOf = ({ first, last }: Rebalance) => elapsed(first, last);
   return table(
     facts,

@@ -1,6 +1,5 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import type { Description, Section } from '../../../contract/description.ts';
-import { exactPattern } from '../../../contract/exact-pattern.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -11,17 +10,17 @@ import * as say from '../../findings/say.ts';
 import { overrideSections } from './config-sections.ts';
 import type { Configured } from './last-values.ts';
 import type { PageFacts } from './page-facts.ts';
-import { findingSection } from './problem-sections.ts';
-import { clientSection, volumeColumns } from './request-sections.ts';
-import type { Subjects } from './subjects.ts';
+import { errorSection, findingSection } from './problem-sections.ts';
+import { busiestClient, clientSection, volumeColumns } from './request-sections.ts';
+import { clientOption, groupOption, type Subjects, topicOption } from './subjects.ts';
 import { type Column, name, size, table, topicName } from './table.ts';
 
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
 export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): Description {
   const { topics, groups, clients, brokers } = subjects;
   const byTopic = indexed(facts.flows, ({ topic }) => topic);
-  // Topics with traffic come first, the largest at the top.
-  const busiest = topics.find((topic) => byTopic.has(topic)) ?? topics[0];
+  const chosen = new Set(topics);
+  const largest = facts.flows.find(({ topic }) => chosen.has(topic))?.topic ?? topics[0];
   const counts = Object.entries({ topic: topics, group: groups, client: clients, broker: brokers }).filter(([, all]) => all.length > 0);
   const lists = [
     topicSection(facts, topics, byTopic),
@@ -29,19 +28,20 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     ...(clients.length > 0 ? [clientSection(facts, clients, facts.usages, facts.connections)] : []),
     brokerSection(facts, brokers),
   ];
-  const [client] = clients.filter(({ id }) => id);
   return {
-    title: plain(isChosen ? 'Several matches' : 'Overview'),
+    title: plain(isChosen ? 'Several subjects match; name one for its page' : 'Overview'),
     introduction: [say.joined(', ', ...counts.map(([noun, all]) => say.counted(all.length, noun)))],
     sections: [
       ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
       // With --key, the question is about configs alone.
-      ...(facts.options.hasKey ? [] : [findingSection(facts, isChosen ? subjects : null), ...lists]),
+      ...(facts.options.hasKey
+        ? []
+        : [findingSection(facts, isChosen ? subjects : null), ...(isChosen ? [errorSection(facts, subjects)] : []), ...lists]),
     ],
     related: [
-      ...(busiest ? [['--topic', exactPattern(busiest.name)]] : []),
-      ...groups.slice(0, 1).map(({ id }) => ['--group', exactPattern(id)]),
-      ...(client?.id ? [['--client-id', exactPattern(client.id)]] : []),
+      ...(largest ? [topicOption(largest)] : []),
+      ...(clients.length > 0 ? busiestClient(facts.usages).map(clientOption) : []),
+      ...groups.map(groupOption),
     ],
     isIndex: true,
   };
@@ -70,12 +70,12 @@ function topicSection(facts: PageFacts, topics: readonly Topic[], flows: Readonl
     [
       { heading: 'topic', of: topicName },
       clusterColumn(facts),
-      { heading: 'partitions', of: ({ partitionCount }) => partitionCount, isExtra: true },
       { heading: 'requests', of: (topic) => (flows.has(topic) ? sumOf(flows.get(topic) ?? [], ({ requests }) => requests) : null) },
       { heading: 'records in', of: (topic) => totalOf(flows.get(topic), 'producer', 'records') },
       { heading: 'bytes in', of: (topic) => size(totalOf(flows.get(topic), 'producer', 'bytes')), isNumber: true },
       { heading: 'records out', of: (topic) => totalOf(flows.get(topic), 'consumer', 'records') },
       { heading: 'bytes out', of: (topic) => size(totalOf(flows.get(topic), 'consumer', 'bytes')), isNumber: true },
+      { heading: 'partitions', of: ({ partitionCount }) => partitionCount, isExtra: true },
     ],
     {
       note: shown.length < topics.length ? message`${say.number(topics.length - shown.length)} more had no Produce or Fetch` : undefined,

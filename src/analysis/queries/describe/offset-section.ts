@@ -45,7 +45,7 @@ export function offsetSection(facts: PageFacts, groups: readonly Group[], client
       { heading: 'partition', of: ({ indexes }) => numberRanges(indexes) },
       { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, isExtra: true },
       { heading: 'began at', of: ({ began }) => began && beginningText([began]) },
-      { heading: 'read up to', of: ({ furthest }) => offset(furthest), isNumber: true },
+      { heading: 'last record read', of: ({ furthest }) => offset(furthest), isNumber: true },
       { heading: isShared ? 'start offset' : 'committed', of: ({ from, to }) => offsetMove(from, to), isNumber: true, isExpected: true },
       { heading: 'log end', of: ({ end }) => offset(end), isNumber: true, isExpected: true },
       { heading: 'lag', of: ({ lag }) => lag },

@@ -4,7 +4,6 @@
 
 import { unique } from '../../../base/collections.ts';
 import type { Description, Section } from '../../../contract/description.ts';
-import { exactPattern } from '../../../contract/exact-pattern.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
@@ -13,24 +12,24 @@ import type { Group } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
-import { elapsed, spanOf } from '../../instants.ts';
-import type { Client, Origin } from '../../model/clients.ts';
+import { spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
 import type { Server } from '../../model/server.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { accessSection } from './access-section.ts';
+import { availabilitySection, listenerSection } from './broker-sections.ts';
 import { changeSection } from './change-section.ts';
 import { configSection, loggerSection } from './config-sections.ts';
 import { connectionSection } from './connection-section.ts';
 import { readSection, writeSection } from './flow-sections.ts';
 import { memberSection, rebalanceSection } from './group-sections.ts';
 import type { Configured } from './last-values.ts';
-import { listenerSection } from './listener-section.ts';
 import { offsetSection } from './offset-section.ts';
 import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
 import { activitySection, identityOf, settingSection } from './profile-sections.ts';
-import { clientSection, requestSection } from './request-sections.ts';
-import { NO_SUBJECTS, type Subjects } from './subjects.ts';
+import { busiestClient, clientSection, requestSection } from './request-sections.ts';
+import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from './subjects.ts';
 import { name } from './table.ts';
 import { keySection, partitionSection, recordSection } from './topic-sections.ts';
 
@@ -68,10 +67,6 @@ function configsOf({ cluster }: PageFacts, type: number, resourceName: string, c
   return undefined;
 }
 
-const topicOption = (topic: Topic) => ['--topic', exactPattern(topic.name)];
-const groupOption = ({ id }: Group) => ['--group', exactPattern(id)];
-const clientOption = ({ id, host }: Client) => (id ? ['--client-id', exactPattern(id)] : ['--client', host]);
-
 function topicPage(facts: PageFacts, topic: Topic): Page {
   const flows = facts.flows.filter((flow) => flow.topic === topic);
   const view = { flows, about: 'topic' } as const;
@@ -98,7 +93,10 @@ function topicPage(facts: PageFacts, topic: Topic): Page {
       keySection(facts, topic),
       ...(flows.length > 0 ? [writeSection(facts, 'Writers', view), readSection(facts, 'Readers', view)] : []),
     ],
-    related: [...groups.map(groupOption), ...flows.map(({ origin }) => clientOption(origin.client))],
+    related: [
+      ...groups.map(groupOption),
+      ...flows.filter(({ role }) => role !== 'follower').map(({ origin }) => clientOption(origin.client)),
+    ],
   };
 }
 
@@ -108,6 +106,8 @@ function groupPage(facts: PageFacts, group: Group): Page {
   const clients = [...new Set(members.flatMap(({ origin, latest }) => [origin.client, latest.client]))];
   const flows = facts.flows.filter((flow) => flow.group === group);
   const topics = [...new Set([...flows.map(({ topic }) => topic), ...(topicsByGroup(cluster).get(group) ?? [])])];
+  const own = new Set(clients);
+  const writes = facts.flows.filter(({ role, origin }) => role === 'producer' && own.has(origin.client));
   const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
   const coordinators = members.map(({ latest }) => brokerAt(cluster, latest.server));
   const limits = (what: string, millis: readonly number[]) =>
@@ -122,7 +122,8 @@ function groupPage(facts: PageFacts, group: Group): Page {
         ', ',
         protocols.length > 0 && plain(`${protocols.join(' and ')} protocol`),
         members.length > 0 && message`coordinated by ${say.brokers(coordinators)}`,
-        limits('session timeout', declared('session.timeout.ms')),
+        // In the newer protocols, the broker decides the session timeout.
+        protocols.join() === 'classic' && limits('session timeout', declared('session.timeout.ms')),
         limits('poll interval', declared('max.poll.interval.ms')),
       ),
     ],
@@ -132,6 +133,7 @@ function groupPage(facts: PageFacts, group: Group): Page {
       memberSection(facts, 'Members', [group]),
       offsetSection(facts, [group], null),
       readSection(facts, 'Reads', { flows, about: 'group' }),
+      ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, [group]),
     ],
     related: [...topics.map(topicOption), ...clients.map(clientOption)],
@@ -184,7 +186,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): Page {
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
   const { first, last } = spanOf(usages.map(({ origin, latest }) => ({ first: origin.first, last: latest })));
-  return elapsed(first, last) >= 1000 ? message`requests from ${facts.when(first, last)}` : message`requests at ${facts.when(first)}`;
+  return message`active ${facts.when(first, last)}`;
 }
 
 function brokerPage(facts: PageFacts, broker: Broker): Page {
@@ -203,6 +205,7 @@ function brokerPage(facts: PageFacts, broker: Broker): Page {
     introduction: [],
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, {}, clusterId),
+      availabilitySection(facts, broker),
       listenerSection(facts, broker),
       configSection(facts, configs),
       ...(defaults && !configs ? [configSection(facts, defaults, 'Defaults for all brokers')] : []),
@@ -215,6 +218,6 @@ function brokerPage(facts: PageFacts, broker: Broker): Page {
       ),
       requestSection(facts, usages),
     ],
-    related: clients.map(clientOption),
+    related: busiestClient(usages).map(clientOption),
   };
 }

@@ -51,6 +51,8 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null): Sec
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
   const found = findingsAbout(facts.options, subjects).filter(isListed);
+  const timeOf = ({ linked: { finding } }: Found) =>
+    subjects !== null && finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
   const isProblem = ({ row }: Found) => row.severity === 'problem';
   return table(
     facts,
@@ -58,7 +60,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null): Sec
     found,
     [
       { heading: '', of: (each) => plain(each.row.causedBy ? '└' : isProblem(each) ? '✖' : '•') },
-      { heading: '', of: ({ wording }) => wording.title },
+      { heading: '', of: (each) => say.joined(' ', each.wording.title, timeOf(each)) },
     ],
     {
       note: found.length === 0 ? plain('none') : undefined,
@@ -90,8 +92,8 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   }));
   const routine = routineCounts(own.filter((failure) => !isShown(failure)));
   const events = [...errors, ...closeEvents(facts, subjects)];
-  const footnote = routine.length > 0 && message`left out as routine: ${say.listed(routine)}`;
-  return eventSection(facts, 'Errors and closed connections', events, footnote);
+  const note = message`${events.length > 0 ? 'also' : 'only'} errors that are usually routine: ${say.listed(routine)}`;
+  return eventSection(facts, 'Errors and closed connections', events, routine.length > 0 ? note : undefined);
 }
 
 function routineCounts(failures: readonly Failure[]): Message[] {
@@ -164,5 +166,5 @@ function recoverySentence(failures: NonEmpty<Failure>): Message {
   const recoveries = latest.flatMap(({ recovered }) => recovered ?? []);
   if (recoveries.length === 0) return message`no success was seen after ${countResponses(failures) > 1 ? 'the last one' : 'it'}`;
   if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
-  return message`it succeeded ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} after the last error`;
+  return message`the next success came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
 }

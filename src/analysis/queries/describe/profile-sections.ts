@@ -82,7 +82,8 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
   const [library = null, ...others] = unique(all, (row) => row.library);
   const whose = library === null || others.length > 0 ? "the Java client's" : `${library.name}'s`;
   const hidden = distinct.filter((row) => row.rank === 0 && !shown.includes(row)).length;
-  const defaultsNote = hidden > 0 && plain(`${hidden} ${shown.length > 0 ? 'more ' : ''}at ${whose} defaults`);
+  const defaultsNote =
+    hidden > 0 && message`${say.counted(hidden, shown.length > 0 ? 'other setting' : 'setting')} at ${plain(whose)} defaults`;
   return table(
     facts,
     'Settings',

@@ -51,7 +51,7 @@ export function beginningOf(
   return { offset: first, reason: kind ?? (wasRunning ? 'already reading' : null) };
 }
 
-/** `0 (log start)`, `12 to 90 (committed)` */
+/** `0 (log start)`, `12 to 90 by partition (committed)` */
 export function beginningText(all: readonly Beginning[]): Message | null {
   if (all.length === 0) return null;
   const reasons = unique(all, ({ reason }) => reason).filter((reason) => reason !== null);
@@ -59,7 +59,8 @@ export function beginningText(all: readonly Beginning[]): Message | null {
     all.map((each) => each.offset),
     (value) => message`${value}`,
   );
-  return message`${offsets}${reasons.length > 0 ? plain(` (${reasons.join(', ')})`) : ''}`;
+  const differ = all.some((each) => each.offset !== all[0]?.offset);
+  return message`${offsets}${differ ? ' by partition' : ''}${reasons.length > 0 ? plain(` (${reasons.join(', ')})`) : ''}`;
 }
 
 /** The offset of the furthest record that the clients got; -1 if they got none. */

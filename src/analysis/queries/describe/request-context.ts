@@ -41,7 +41,7 @@ function sizeSentence(requests: NonEmpty<SentRequest>, before: 'errors' | 'close
   const mean = (sumOf(usages, ({ requestBytes }) => requestBytes) - bytes) / others;
   const largest = maxOf(sizes, (size) => size);
   if (largest < MIN_LARGE_BYTES || largest < mean * UNUSUAL_FACTOR) return false;
-  const which = count === 1 ? 'that request' : sizes.length < count ? 'the first request' : 'these requests';
+  const which = count === 1 ? 'that request' : sizes.length < count ? 'the first request' : 'each of these requests';
   const rest =
     before === 'errors' ? message`${say.counted(others, 'such request')} without an error` : say.counted(others, 'other such request');
   return say.joined('; ', message`${which} had ${range(sizes, amount)}`, others > 0 && message`${rest} averaged ${amount(mean)}`);

@@ -35,8 +35,8 @@ export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[
   const sum = (item: Item, member: 'requests' | 'requestBytes' | 'responseBytes') => sumOf(usagesOf(item), (usage) => usage[member]);
   return [
     { heading: 'requests', of: (item) => sum(item, 'requests') },
-    { heading: 'request bytes', of: (item) => size(sum(item, 'requestBytes')), isNumber: true },
-    { heading: 'response bytes', of: (item) => size(sum(item, 'responseBytes')), isNumber: true },
+    { heading: 'to broker', of: (item) => size(sum(item, 'requestBytes')), isNumber: true },
+    { heading: 'from broker', of: (item) => size(sum(item, 'responseBytes')), isNumber: true },
   ];
 }
 
@@ -67,7 +67,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], cl
       { heading: 'received', of: (same) => size(sumOf(same, ({ responseBytes }) => responseBytes)), isNumber: true, isExtra: true },
     ],
     {
-      note: plain(usages.length === 0 ? 'none seen' : 'times are medians'),
+      note: plain(usages.length === 0 ? 'none seen' : clients.length > 0 ? '"every" and "latency" are medians' : '"latency" is the median'),
       weightOf: (same) =>
         unanswered(same) > 0 || (latency(same)?.max ?? 0) > 1000 ? 1e9 : setupApis.has(same[0].origin.apiKey) ? 0 : count(same),
       facts: listings.map(
@@ -115,4 +115,16 @@ export function clientSection(
     ],
     { note: rows.length === 0 ? plain('none seen') : undefined, weightOf: ({ requests, all }) => requests + all.length },
   );
+}
+
+/** The client that sent the most requests; none if there are none. */
+export function busiestClient(usages: readonly ApiUsage[]): Client[] {
+  const counts = Array.from(
+    indexed(usages, ({ origin }) => origin.client),
+    ([client, own]) => ({ client, count: sumOf(own, ({ requests }) => requests) }),
+  );
+  return counts
+    .sort((one, other) => other.count - one.count)
+    .slice(0, 1)
+    .map(({ client }) => client);
 }

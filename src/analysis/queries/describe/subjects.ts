@@ -1,4 +1,5 @@
 import { indexed, unique } from '../../../base/collections.ts';
+import { exactPattern } from '../../../contract/exact-pattern.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import { isForKafka } from '../../entities/connections.ts';
@@ -113,10 +114,16 @@ export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Sub
   }
   const names = [...topics.map(({ name }) => `topic ${name}`), ...groups.map(({ id }) => `group ${id}`)];
   if (new Set([...names, ...brokers.map((broker) => broker.nodeId ?? broker)]).size !== 1) return null;
-  const byCluster = (one: Topic | Group | Broker, other: Topic | Group | Broker) => ((one.clusterId ?? '') < (other.clusterId ?? '') ? -1 : 1);
+  const byCluster = (one: Topic | Group | Broker, other: Topic | Group | Broker) =>
+    (one.clusterId ?? '') < (other.clusterId ?? '') ? -1 : 1;
   return [
     ...topics.toSorted(byCluster).map((topic) => ({ ...NO_SUBJECTS, topics: [topic] })),
     ...groups.toSorted(byCluster).map((group) => ({ ...NO_SUBJECTS, groups: [group] })),
     ...brokers.toSorted(byCluster).map((broker) => ({ ...NO_SUBJECTS, brokers: [broker] })),
   ];
 }
+
+/** The options of `describe` that choose a subject. */
+export const topicOption = ({ name }: Topic) => ['--topic', exactPattern(name)];
+export const groupOption = ({ id }: Group) => ['--group', exactPattern(id)];
+export const clientOption = ({ id, host }: Client) => (id ? ['--client-id', exactPattern(id)] : ['--client', host]);

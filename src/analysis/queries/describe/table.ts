@@ -42,7 +42,11 @@ export function table<Item>(
   const columns = all.filter(({ cells }) => cells.some((cell) => cell !== null));
   const unseen = all.filter((column) => column.isExpected && items.length > 0 && !columns.includes(column)).map(({ heading }) => heading);
   const stated = sentences(facts);
-  const notes = say.joined('; ', note, unseen.length > 0 && plain(`not seen: ${unseen.join(', ')}`));
+  const notes = say.joined(
+    '; ',
+    note,
+    unseen.length > 0 && message`${say.listed(unseen.map((heading) => plain(`"${heading}"`)))} not seen`,
+  );
   return {
     title,
     note: notes.length > 0 ? notes : undefined,

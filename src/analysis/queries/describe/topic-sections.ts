@@ -51,6 +51,7 @@ export function partitionSection(facts: PageFacts, topic: Topic): Section {
   const valuesOf = (partition: Partition) => {
     const { leader = null, isr = [], replicas = [] } = laterChanges.get(partition.index)?.[0].from ?? topic.stateOf(partition.index) ?? {};
     const { highWatermark, lastStableOffset } = facts.logOf(partition) ?? {};
+    const { recordsProduced = null, recordsUnconfirmed } = traffic.get(partition) ?? {};
     const bytes = diskBytes.get(partition);
     return {
       leader,
@@ -60,7 +61,7 @@ export function partitionSection(facts: PageFacts, topic: Topic): Section {
       firstEnd: highWatermark?.first?.value,
       end: highWatermark?.value,
       stable: lastStableOffset === highWatermark?.value ? null : (lastStableOffset ?? null),
-      written: traffic.get(partition)?.recordsProduced ?? null,
+      written: recordsProduced === 0 && recordsUnconfirmed ? null : recordsProduced,
       disk: bytes === undefined ? null : sizeText(bytes),
     };
   };
@@ -119,7 +120,7 @@ export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Fl
       { heading: 'sent', of: () => (sent.length === 0 ? null : sumOf(sent, ({ records }) => records)), isExpected: true },
       { heading: 'acknowledged', of: () => (hasAcks ? acknowledged : null) },
       { heading: 'appended', of: () => (hasAcks ? acknowledged - sumOf(sent, (each) => each.acknowledgedAgain) : null) },
-      { heading: 'read by all readers', of: () => (readers.length === 0 ? null : sumOf(readers, ({ records }) => records)) },
+      { heading: 'read (sum of all readers)', of: () => (readers.length === 0 ? null : sumOf(readers, ({ records }) => records)) },
     ],
   );
 }

@@ -16,10 +16,9 @@ const listedKinds = new Map<number, OffsetKind>([
 
 /** Reads what the subject's producers sent, which offsets its consumers were told, and the sizes of its partitions. */
 export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Reader {
-  const showsWrites = !choice.asksFor(GROUP) || choice.filter?.options.group === undefined;
   return {
     Produce({ origin, decoded, requestOutline: request, responseOutline: response }) {
-      if (!showsWrites || request === null || request.acks === null) return;
+      if (request === null || request.acks === null) return;
       const { acks } = request;
       let results: ReturnType<typeof resultsOf> | undefined;
       for (const { topic, isId, partitions } of request.topics) {

@@ -1,0 +1,68 @@
+import { unique } from '../../../base/collections.ts';
+import type { Section } from '../../../contract/description.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
+import * as say from '../../findings/say.ts';
+import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
+import { brokerOf, outages } from '../../inference/brokers/outages.ts';
+import { elapsed, spanOf } from '../../instants.ts';
+import { offerSentences } from './connection-section.ts';
+import { type Event, eventSection } from './events.ts';
+import type { PageFacts } from './page-facts.ts';
+import { name, table } from './table.ts';
+
+/** When a broker was stopped or unresponsive, and when its replicas were out of sync. */
+export function availabilitySection(facts: PageFacts, broker: Broker): Section {
+  const { cluster, scope } = facts;
+  const events = outages(cluster)
+    .filter((outage) => brokerOf(cluster, outage) === broker && scope.overlaps(outage.first, outage.back))
+    .map(({ first, back }): Event => {
+      const text = back
+        ? message`it was unavailable for ${say.duration(elapsed(first, back))}`
+        : plain('it became unavailable, and was not seen to come back');
+      return { first, last: back ?? first, weight: 1, text: () => [text] };
+    });
+  const periods = outOfSyncPeriods(cluster).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));
+  if (periods.length > 0) {
+    const partitions = say.counted(unique(periods, ({ partition }) => partition).length, 'partition');
+    const open = periods.filter(({ back }) => back === null || !facts.hasHappened(back)).length;
+    const outcome =
+      open === 0
+        ? plain('it was back in all of them afterwards')
+        : message`for ${say.number(open)} of them, no later response showed it back`;
+    const span = spanOf(periods.map(({ state, back }) => ({ first: state.since, last: back ?? state.since })));
+    events.push({ ...span, weight: 2, text: () => [message`it was out of the ISR of ${partitions}`, outcome] });
+  }
+  return events.length === 0 ? { title: 'Availability' } : eventSection(facts, 'Availability', events);
+}
+
+/** The addresses that were advertised for a broker, beside those at which clients reached it. */
+export function listenerSection(facts: PageFacts, broker: Broker): Section {
+  const { cluster, details } = facts;
+  const all = [...details.listeners.values()].filter(({ server }) => clusterIdOf(cluster, server) === broker.clusterId);
+  const own = all.filter(({ nodeId, server }) => brokerWithId(cluster, nodeId, server) === broker);
+  const sharing = ({ host, port }: (typeof all)[number]) =>
+    all.filter((each) => each.host === host && each.port === port && each.nodeId !== broker.nodeId);
+  const reached = broker.servers.filter((server) => facts.connections.some((each) => each.server === server));
+  return table(
+    facts,
+    'Listeners',
+    own,
+    [
+      { heading: 'advertised as', of: ({ host, port }) => message`${name('host', host)}:${port}` },
+      {
+        heading: 'also advertised for',
+        of: (each) =>
+          sharing(each).length === 0 ? null : say.brokers(sharing(each).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server))),
+      },
+    ],
+    {
+      note: say.joined(
+        '; ',
+        own.length === 0 && plain('no advertised address seen'),
+        reached.length > 0 && message`connections went to ${say.listed(reached.map(say.server))}`,
+      ),
+      facts: reached.flatMap((server) => offerSentences(facts, server)),
+    },
+  );
+}
