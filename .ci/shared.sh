@@ -12,7 +12,7 @@ readonly exempt_worse=()    # as in steady.some-connections
 readonly exempt_use=()      # the check's whole title, in quotes
 
 # Its parts run side by side like steps, the longest first.
-shared_parts=$(echo shared-{promises,use,next,worse,ease,open,terminal,released,wanted,cases,captures,messages,foreign,traffic,answers,library})
+shared_parts=$(echo shared-{promises,pages,use,next,worse,ease,open,terminal,released,wanted,todo,cases,captures,messages,foreign,traffic,answers,library})
 [ -d "$shared/tools" ] || shared_parts=shared
 
 step_shared() { skip "it is optional, and there is no $shared beside the checkout"; }
@@ -37,8 +37,9 @@ step_shared-library() { shared_check library; }
 step_shared-terminal() {
   shared_check terminal
   offline counted node "$shared/todo/review/check.mjs"
-  warm shared_check captures --dir "$shared/todo" --only '/(retention-from-broker-hours|root-logger-quiet-others-not)\.'
 }
+step_shared-todo() { warm shared_check captures --dir "$shared/todo" --only '/(configs|incidents|modern|review)/'; }
+step_shared-pages() { warm shared_check pages --all; }
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
 
 shared_check() { offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}"; }
