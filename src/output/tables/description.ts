@@ -26,9 +26,9 @@ export interface DescriptionView {
 /** How much of a section is shown, and the text that this gives. */
 interface Shown {
   readonly section: Section;
-  rows: number;
-  facts: number;
-  text: string;
+  readonly rows: number;
+  readonly facts: number;
+  readonly text: string;
 }
 
 /** A page of `describe`. If it is too long, the longest sections give up their least important rows, and say so. */
@@ -44,28 +44,31 @@ export function showDescription(page: Description, view: DescriptionView, printe
   const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);
   const commands = related.slice(0, RELATED_PAGES).flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
   const [top, bottom] = [head, commands].map((all) => all.map((cell) => printer.text(cell)).join('')) as [string, string];
-  const render = (shown: Shown) => Object.assign(shown, { text: sectionText(shown, view, printer, cells) });
-  const isCut = (section: Section) => page.isIndex && Number.isFinite(view.lines) && !section.isWhole;
-  const sections = page.sections
-    .map((section) => {
-      const { rows = [], facts = [] } = section;
-      return render({ section, rows: isCut(section) ? Math.min(rows.length, INDEX_ROWS) : rows.length, facts: facts.length, text: '' });
-    })
-    .filter(({ text }) => text !== '');
-  let separator = '\n';
-  const whole = () => joined([top, ...sections.map(({ text }) => text), bottom], separator);
-  while (!page.isIndex && linesIn(whole()) > view.lines) {
-    const [longest] = sections.filter(({ rows, facts }) => rows + facts > 1).sort((one, other) => excessOf(other) - excessOf(one));
-    // Blank lines go before a section loses its last few rows.
-    if (separator !== '' && (longest === undefined || longest.rows + longest.facts <= FEW_ROWS + 2)) separator = '';
-    else if (longest === undefined) break;
-    else {
-      if (longest.rows > FEW_ROWS || longest.facts === 0) longest.rows--;
-      else longest.facts--;
-      render(longest);
+  const render = (section: Section, rows: number, facts: number): Shown => ({
+    section,
+    rows,
+    facts,
+    text: sectionText({ section, rows, facts }, view, printer, cells),
+  });
+  const whole = page.sections.map((section) => {
+    const { rows = [], facts = [], isWhole } = section;
+    const isCut = page.isIndex && Number.isFinite(view.lines) && !isWhole;
+    return render(section, isCut ? Math.min(rows.length, INDEX_ROWS) : rows.length, facts.length);
+  });
+  /** Shortens the sections that have more than `least` rows and facts, until the page fits or none is left. */
+  const fitted = (separator: string, least: number) => {
+    for (let sections = whole; ; ) {
+      const text = joined([top, ...sections.map((each) => each.text), bottom], separator);
+      const [longest] = sections.filter(({ rows, facts }) => rows + facts > least).sort((one, other) => excessOf(other) - excessOf(one));
+      if (page.isIndex || linesIn(text) <= view.lines || longest === undefined) return text;
+      const { section, rows, facts } = longest;
+      const shorter = rows > FEW_ROWS || facts === 0 ? render(section, rows - 1, facts) : render(section, rows, facts - 1);
+      sections = sections.with(sections.indexOf(longest), shorter);
     }
-  }
-  return whole();
+  };
+  // The blank lines between sections go before a section loses its last few rows.
+  const spaced = fitted('\n', 2 * FEW_ROWS);
+  return page.isIndex || linesIn(spaced) <= view.lines ? spaced : fitted('', 1);
 }
 
 /** Consecutive sections of one line each need no blank line between them. */
@@ -84,7 +87,7 @@ function excessOf({ section, text }: Shown): number {
 }
 
 function sectionText(
-  { section, rows: rowCount, facts: factCount }: Shown,
+  { section, rows: rowCount, facts: factCount }: Omit<Shown, 'text'>,
   view: DescriptionView,
   printer: TablePrinter,
   cells: Cells,

@@ -23,20 +23,25 @@ export class ApiUsage {
   readonly latency = new CoarseLatency();
   /** The times between the starts of consecutive requests. */
   readonly intervals = new CoarseLatency();
-  latest: PacketPosition;
+  /** The last packet of the latest exchange. */
+  last: PacketPosition;
+  #previous: PacketPosition;
   /** The requests whose response had an error, and their bytes. */
   failed = 0;
   failedBytes = 0;
 
   constructor(origin: Origin) {
     this.origin = origin;
-    this.latest = origin.first;
+    this.last = this.#previous = origin.first;
   }
 
   add({ apiVersion, first, last, response, reason }: Call, requestBytes: number, responseBytes: number): void {
     if (this.versions.length < MAX_VERSIONS && !this.versions.includes(apiVersion)) this.versions.push(apiVersion);
-    if (this.requests++ > 0) this.intervals.add(nanosBetween(this.latest, first));
-    if (isAfter(first, this.latest)) this.latest = first;
+    if (this.requests++ > 0) this.intervals.add(nanosBetween(this.#previous, first));
+    if (!isAfter(this.#previous, first)) {
+      this.#previous = first;
+      this.last = response?.last ?? first;
+    }
     this.requestBytes += requestBytes;
     this.responseBytes += responseBytes;
     if (last !== null && response?.last) this.latency.add(nanosBetween(last, response.last));

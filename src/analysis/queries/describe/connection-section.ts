@@ -65,7 +65,9 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
   const byServer = [...indexed(chosen, ({ server }) => server)];
   const open = connectionsLeftOpen(facts, chosen);
   const idle = open.map(({ last }) => elapsed(last, end)).filter((idleMillis) => idleMillis >= 0);
-  const bootstraps = clients.flatMap((client) => cluster.bootstraps.unfinished.get(client)?.advertised ?? []);
+  const advertised = clients.flatMap((client) => cluster.bootstraps.unfinished.get(client)?.advertised ?? []);
+  const reached = new Set(chosen.flatMap(({ server, serverBytes }) => (serverBytes > 0 ? server.address : [])));
+  const unreached = advertised.some(({ address }) => reached.has(address)) ? [] : advertised.map(({ address }) => say.endpoint(address));
   return table(
     facts,
     'Connections',
@@ -79,8 +81,7 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
       weightOf: ([, all]) => all.length,
       facts: [
         idle.length > 2 * byServer.length + 2 && message`the open ones had been silent for ${range(idle, say.duration)} at the end`,
-        bootstraps.length > 0 &&
-          message`it sent nothing beyond Metadata, which advertised ${say.listed(bootstraps.map(({ address }) => say.endpoint(address)))}`,
+        unreached.length > 0 && message`Metadata advertised ${say.listed(unreached)} to it`,
         ...byServer.flatMap(([server]) => offerSentences(facts, server)),
       ],
     },

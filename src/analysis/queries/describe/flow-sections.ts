@@ -143,7 +143,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
       view.about !== 'group' && { heading: 'group', of: ({ group }) => group && name('group', group.id) },
       isOfTopic && { heading: 'began at', of: (flow) => beginningOfFlow(facts, flow, deliveries.get(keyOf(flow)) ?? []) },
       { heading: 'records', of: ({ records }) => records },
-      { heading: 'of them again', of: (flow) => unlessZero(shared(flow)?.deliveredAgain ?? rereadsOf(flow)) },
+      { heading: 'read again', of: (flow) => unlessZero(shared(flow)?.deliveredAgain ?? rereadsOf(flow)) },
       { heading: 'aborted', of: ({ recordsAborted }) => unlessZero(recordsAborted) },
       { heading: 'accepted', of: (flow) => shared(flow)?.accepted ?? null },
       { heading: 'released', of: (flow) => shared(flow)?.released ?? null },

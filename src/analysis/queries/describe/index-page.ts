@@ -22,10 +22,11 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const chosen = new Set(topics);
   const largest = facts.flows.find(({ topic }) => chosen.has(topic))?.topic ?? topics[0];
   const counts = Object.entries({ topic: topics, group: groups, client: clients, broker: brokers }).filter(([, all]) => all.length > 0);
+  const errors = errorSection(facts, subjects);
   const lists = [
     topicSection(facts, topics, byTopic),
     groupSection(facts, groups),
-    ...(clients.length > 0 ? [clientSection(facts, clients, facts.usages, facts.connections)] : []),
+    ...(clients.length > 0 ? [clientSection(facts, clients, facts.usages, null)] : []),
     brokerSection(facts, brokers),
   ];
   return {
@@ -36,7 +37,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
       // With --key, the question is about configs alone.
       ...(facts.options.hasKey
         ? []
-        : [findingSection(facts, isChosen ? subjects : null), ...(isChosen ? [errorSection(facts, subjects)] : []), ...lists]),
+        : [findingSection(facts, isChosen ? subjects : null), isChosen ? errors : errorCount(errors), ...lists]),
     ],
     related: [
       ...(largest ? [topicOption(largest)] : []),
@@ -44,6 +45,15 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
       ...groups.map(groupOption),
     ],
     isIndex: true,
+  };
+}
+
+/** An overview only counts the errors, since its findings have the important ones. */
+function errorCount({ title, note, rows = [], omittedLines = 0 }: Section): Section {
+  return {
+    title,
+    note:
+      rows.length === 0 ? note : message`${say.counted(rows.length + omittedLines, 'kind')}, which the pages of clients and brokers list`,
   };
 }
 
@@ -128,7 +138,7 @@ function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
     'Brokers',
     brokers,
     [
-      { heading: 'broker', of: ({ nodeId }) => (nodeId === null ? plain('?') : say.node(nodeId)) },
+      { heading: 'broker', of: ({ nodeId }) => (nodeId === null ? plain('id not seen') : say.node(nodeId)) },
       clusterColumn(facts),
       {
         heading: 'address',

@@ -82,9 +82,15 @@ function progressOf(facts: PageFacts, groups: readonly Group[], clients: Readonl
   );
   const owners = byPartition(assigned);
   const subscribed = new Set(latest.flatMap(({ known }) => (known && subscribedTopics(cluster, known)) ?? []));
+  const everAssigned = groups
+    .flatMap((group) => facts.membersOf(group))
+    .flatMap((member) => {
+      const known = cluster.groups.participants.of(member);
+      return known ? assignedPartitions(cluster, known).map(({ likely }) => likely) : [];
+    });
   const unread = clients
     ? assigned.flatMap(({ partition, client }) => (clients.has(client) ? partition.likely : []))
-    : [...commits.keys(), ...reports.keys(), ...owners.keys(), ...[...subscribed].flatMap(partitionsOf)];
+    : [...commits.keys(), ...reports.keys(), ...everAssigned, ...[...subscribed].flatMap(partitionsOf)];
   const partitions = [...new Set([...positions.keys(), ...deliveries.keys(), ...unread])];
   const all = partitions
     .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index)

@@ -3,6 +3,7 @@
 // left to the rules, whose findings it lists by title.
 
 import { unique } from '../../../base/collections.ts';
+import { nearest } from '../../../base/text/nearest.ts';
 import type { Description, Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -115,6 +116,7 @@ function groupPage(facts: PageFacts, group: Group): Page {
   const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms') =>
     clients.flatMap((client) => cluster.profiles.of(client)?.settings.get(key) ?? []).map(Number);
   const configured = configsOf(facts, GROUP, group.id, group.clusterId);
+  const isOnlyDescribed = configured !== undefined && members.length === 0 && !facts.offsets.some((each) => each.group === group);
   return {
     title: say.group(group),
     introduction: [
@@ -126,6 +128,7 @@ function groupPage(facts: PageFacts, group: Group): Page {
         protocols.join() === 'classic' && limits('session timeout', declared('session.timeout.ms')),
         limits('poll interval', declared('max.poll.interval.ms')),
       ),
+      isOnlyDescribed ? onlyDescribedNote(facts, group) : [],
     ],
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, { topics, clients: [] }, group.clusterId),
@@ -138,6 +141,19 @@ function groupPage(facts: PageFacts, group: Group): Page {
     ],
     related: [...topics.map(topicOption), ...clients.map(clientOption)],
   };
+}
+
+/** `ConfigHelper.describeConfigs` doesn't check whether a group exists. */
+function onlyDescribedNote({ cluster }: PageFacts, { id }: Group): Message {
+  const others = [...cluster.configs.resources(GROUP)]
+    .map((each) => each.name)
+    .concat([...cluster.groups.members()].map(({ groupId }) => groupId));
+  const similar = nearest(
+    id,
+    others.filter((other) => other !== id),
+  );
+  const note = plain('No member or offset was seen. Brokers describe the configs of any group id, even if there is no such group.');
+  return say.joined(' ', note, similar !== null && message`The capture also has ${say.group({ id: similar })}.`);
 }
 
 function clientPage(facts: PageFacts, subjects: Subjects): Page {
@@ -177,7 +193,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): Page {
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
       activitySection(facts, profiles, clients.length - profiles.length),
       ...work.filter((section) => section !== false),
-      requestSection(facts, usages, clients),
+      requestSection(facts, usages, true),
       connectionSection(facts, clients, hosts),
     ],
     related: [...groups.map(groupOption), ...topics.map(topicOption)],
@@ -185,7 +201,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): Page {
 }
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
-  const { first, last } = spanOf(usages.map(({ origin, latest }) => ({ first: origin.first, last: latest })));
+  const { first, last } = spanOf(usages.map(({ origin, last }) => ({ first: origin.first, last })));
   return message`active ${facts.when(first, last)}`;
 }
 
@@ -216,7 +232,7 @@ function brokerPage(facts: PageFacts, broker: Broker): Page {
         usages,
         facts.connections.filter(({ server }) => isOwn(server)),
       ),
-      requestSection(facts, usages),
+      requestSection(facts, usages, false),
     ],
     related: busiestClient(usages).map(clientOption),
   };

@@ -8,15 +8,16 @@ import type { Linked } from '../../findings/link.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage } from '../../findings/wording/acl-names.ts';
+import { explainRefusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
-import { reportedErrors } from '../../inference/requests/triage.ts';
+import { dataPathApis, reportedErrors } from '../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { ConfigOptions } from '../config-members.ts';
 import { type Found, findingsIn } from '../findings.ts';
 import { closeEvents } from './close-events.ts';
-import { eventSection } from './events.ts';
+import { type Event, eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { contextOf } from './request-context.ts';
 import { concerning, type Subjects, soleClient } from './subjects.ts';
@@ -52,7 +53,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null): Sec
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
   const found = findingsAbout(facts.options, subjects).filter(isListed);
   const timeOf = ({ linked: { finding } }: Found) =>
-    subjects !== null && finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
+    finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
   const isProblem = ({ row }: Found) => row.severity === 'problem';
   return table(
     facts,
@@ -91,9 +92,20 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
     text: () => (alike[0].code === THROTTLED ? [throttleSentence(subjects, alike)] : errorSentences(facts, subjects, alike)),
   }));
   const routine = routineCounts(own.filter((failure) => !isShown(failure)));
-  const events = [...errors, ...closeEvents(facts, subjects)];
+  const events = [...errors, ...shrunkListings(facts, subjects), ...closeEvents(facts, subjects)];
   const note = message`${events.length > 0 ? 'also' : 'only'} errors that are usually routine: ${say.listed(routine)}`;
   return eventSection(facts, 'Errors and closed connections', events, routine.length > 0 ? note : undefined);
+}
+
+/** A broker leaves the topics that a client may not describe out of a list of all topics, without an error. */
+function shrunkListings(facts: PageFacts, { clients }: Subjects): Event[] {
+  return clients.flatMap((client) => {
+    const { first, latest } = facts.details.requests.listings.get(client) ?? {};
+    if (!first || !latest || latest.topics * 2 > first.topics) return [];
+    const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.origin.last)}`;
+    const text = () => [message`Metadata for all topics listed ${say.counted(latest.topics, 'topic')} to ${say.client(client)}; ${before}`];
+    return first === latest ? [] : { first: latest.origin.last, last: latest.origin.last, weight: 1, text };
+  });
 }
 
 function routineCounts(failures: readonly Failure[]): Message[] {
@@ -126,7 +138,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
   const version = details.apiVersion === null ? [] : message` v${details.apiVersion}`;
   const what = message`${say.error(code)} for ${say.api(origin.apiKey)}${version}${resources.length > 0 ? message` of ${say.listed(resources)}` : ''}`;
   const records = sumOf(failures, (failure) => failure.records);
-  const acl = missingAcl(cluster, first);
+  const [acl, refusal] = [missingAcl(cluster, first), refusalOf(cluster, first)];
   const [request, ...requests] = unique(failures, (failure) => log.requests.failed.get(failure.origin.first)).filter(
     (each) => each !== undefined,
   );
@@ -139,6 +151,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
     ...loginSentences(cluster, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
+    ...(refusal ? explainRefusal(cluster, refusal).sentences : []),
     hintOf(cluster, first, last)?.sentence,
     ...(request ? contextOf(cluster, [request, ...requests], 'errors') : []),
     recoverySentence(failures),
@@ -157,14 +170,19 @@ function loginSentences({ logins }: PageFacts['cluster'], { details: { login, ha
   ];
 }
 
-function recoverySentence(failures: NonEmpty<Failure>): Message {
+/** Admin requests aren't repeated until they succeed, so there the lack of a success says nothing. */
+function recoverySentence(failures: NonEmpty<Failure>): Message | false {
   if (failures.every(({ isResent }) => isResent)) return plain('the producer sent the records again in smaller batches');
   // An earlier episode of the same error has no recovery of its own.
   const latest = grouped(failures, ({ origin, resource }) => [origin.client.serial, resource]).map((same) =>
     same.reduce((one, other) => (elapsed(one.last, other.last) > 0 ? other : one)),
   );
   const recoveries = latest.flatMap(({ recovered }) => recovered ?? []);
-  if (recoveries.length === 0) return message`no success was seen after ${countResponses(failures) > 1 ? 'the last one' : 'it'}`;
+  if (recoveries.length === 0)
+    return (
+      dataPathApis.has(failures[0].origin.apiKey) &&
+      message`no success was seen after ${countResponses(failures) > 1 ? 'the last one' : 'it'}`
+    );
   if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
   return message`the next success came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
 }
