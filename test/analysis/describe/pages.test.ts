@@ -111,7 +111,7 @@ test.serial('new batches with a used sequence number are told apart from an idem
   ];
   for (const text of [retried, reused]) t.deepEqual(tableOf(text, 'Records'), [{ sent: '4', acknowledged: '4', appended: '2' }]);
   t.notRegex(retried, /sequence number/);
-  t.regex(textOf(reused, 'Writers'), /2 of those were new records, but had the sequence number of that earlier batch/);
+  t.regex(textOf(reused, 'Writers'), /All of those were new records, but had the sequence number of that earlier batch/);
 });
 
 const member = [join(0, 1), sync(0.1, 'member-1', [0])];
@@ -128,7 +128,7 @@ for (const [title, asked, began] of beginnings) {
     const text = await page(t, ['--group', 'billing'], consumerConnection(member, [...asked], reads(1, 20, 5, 30), commits(3, 25)));
     t.like(tableOf(text, 'Offsets')[0], {
       'began at': began,
-      'last record read': '24',
+      'last offset read': '24',
       'log end': '30',
       lag: '5',
       'assigned to': 'reader',
@@ -193,7 +193,7 @@ test.serial('a close is shown with the wait before it and the wait that the Fetc
     await errors(60_000, 30),
     /The client closed 1 connection .* 30 s after Fetch v\d+, before any response\. That Fetch allowed the broker to wait 1 min\./,
   );
-  t.is(await errors(500, 0.2), `${ERRORS} none seen`);
+  t.is(await errors(500, 0.2), `${ERRORS} none seen, or only routine ones`);
 });
 
 test.serial("the request before a close is compared with the client's other requests", async (t) => {

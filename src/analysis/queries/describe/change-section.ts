@@ -1,5 +1,6 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
+import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
@@ -82,6 +83,13 @@ function changeEvents(changes: readonly ConfigChange[], actor: Actor): Event[] {
   }));
 }
 
+/** A line break would hide a space, which may be all that two values differ in. */
+function exactValue(value: string): Message {
+  return quotedValue(value).map((part) =>
+    typeof part === 'object' && 'shown' in part ? { ...part, shown: nonBreaking(part.shown) } : part,
+  );
+}
+
 function changeSentences(changes: NonEmpty<ConfigChange>, actor: Actor): Sentences {
   const [change] = changes;
   const { by, resource, key, effect, op, edit, from, isSecret, inherited } = change;
@@ -92,14 +100,14 @@ function changeSentences(changes: NonEmpty<ConfigChange>, actor: Actor): Sentenc
   if (by === null)
     return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it is inherited' : ''}${times}`];
   const unconfirmed = by.errorCode === null && plain('no response was seen');
-  const sent = !isSecret && edit?.value ? message` to ${quotedValue(edit.value)}` : [];
+  const sent = !isSecret && edit?.value ? message` to ${exactValue(edit.value)}` : [];
   const request = message`${actor(by)} ${op === 'DELETE' ? message`deleted ${config}` : message`set ${config}${sent}`}${times}`;
   if (effect === 'not-applied') {
     const misplaced = misplacedText(resource.type, key);
     return [request, plain('the broker accepted that, but it had no effect'), misplaced !== null && plain(`that key is ${misplaced}`)];
   }
   if (effect === 'none') {
-    const kept = keys.length === 1 && !isSecret && from.value !== null && message`it stayed ${quotedValue(from.value)}`;
+    const kept = keys.length === 1 && !isSecret && from.value !== null && message`it stayed ${exactValue(from.value)}`;
     return [request, say.joined(': ', plain('that changed nothing'), kept)];
   }
   if (effect === 'unknown') return [request, plain('what was set before was not seen'), unconfirmed];

@@ -71,7 +71,7 @@ export function configSection(facts: PageFacts, configured: Configured | undefin
     rows.sort((one, other) => other.rank - one.rank),
     [...valueColumns(facts), isExplained && { heading: '', of: meaning }],
     {
-      note: say.joined('; ', when, others > 0 && !hasKey && message`${say.number(others)} more at their defaults`),
+      note: say.joined('; ', when, others > 0 && !hasKey && message`${say.counted(others, 'other key')} not overridden`),
       prose: isExplained && 'below',
       weightOf: ({ rank }) => rank,
       toneOf: ({ last }) => (isOverride(resource.type, last) ? undefined : 'muted'),

@@ -122,7 +122,8 @@ function writeSentences({ origin }: Flow, sent: PageFacts['sent']): Sentences {
   return [
     again > 0 &&
       message`${say.counted(again, 'record')} of ${who} got the offset of the batch before them, so the broker did not append them`,
-    reused > 0 && message`${say.number(reused)} of those were new records, but had the sequence number of that earlier batch`,
+    reused > 0 &&
+      message`${reused === again ? 'all' : say.number(reused)} of those were new records, but had the sequence number of that earlier batch`,
     timestamps.some((each) => isSkewed(origin, each)) && message`the records of ${who} have timestamps of ${range(timestamps, date)} UTC`,
   ];
 }

@@ -14,7 +14,7 @@ import { offsetSentences } from './offset-sentences.ts';
 import type { PageFacts } from './page-facts.ts';
 import { beginningOf, beginningText, furthestOf, lagOf, logEndOf, positionsByClient, type Readings } from './reader-offsets.ts';
 import { clientNames, numberRanges, offset, offsetMove, table, topicName } from './table.ts';
-import { logStartOf, partitionsOf } from './topic-sections.ts';
+import { hasTransactions, logStartOf, partitionsOf } from './topic-sections.ts';
 
 /** What the groups of a page did in one partition. */
 interface Progress extends Readings {
@@ -35,6 +35,7 @@ export function offsetSection(facts: PageFacts, groups: readonly Group[], client
     ({ values }) => values,
   ).map((same) => ({ indexes: same.map(({ index }) => index), ...same[0].values }));
   const isShared = all.some(({ report, deliveries }) => report !== undefined || deliveries.length > 0);
+  const hasMarkers = unique(all, ({ partition }) => partition.topic).some(hasTransactions);
   const nameOf = clientNames([...readers]);
   return table(
     facts,
@@ -45,13 +46,14 @@ export function offsetSection(facts: PageFacts, groups: readonly Group[], client
       { heading: 'partition', of: ({ indexes }) => numberRanges(indexes) },
       { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, isExtra: true },
       { heading: 'began at', of: ({ began }) => began && beginningText([began]) },
-      { heading: 'last record read', of: ({ furthest }) => offset(furthest), isNumber: true },
+      { heading: 'last offset read', of: ({ furthest }) => offset(furthest), isNumber: true },
       { heading: isShared ? 'start offset' : 'committed', of: ({ from, to }) => offsetMove(from, to), isNumber: true, isExpected: true },
       { heading: 'log end', of: ({ end }) => offset(end), isNumber: true, isExpected: true },
       { heading: 'lag', of: ({ lag }) => lag },
       knowsOwners && { heading: 'assigned to', of: ({ owners }) => (owners.length > 0 ? say.listed(owners.map(nameOf)) : plain('nobody')) },
     ],
     {
+      note: hasMarkers ? plain('offsets also count transaction markers') : undefined,
       weightOf: ({ lag, owners }) => (lag ?? 0) + Number(knowsOwners && owners.length === 0),
       facts: offsetSentences(
         facts,

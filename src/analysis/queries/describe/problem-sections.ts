@@ -64,7 +64,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null): Sec
       { heading: '', of: (each) => say.joined(' ', each.wording.title, timeOf(each)) },
     ],
     {
-      note: found.length === 0 ? plain('none') : undefined,
+      note: found.length === 0 ? plain('none; the rules know only some faults') : undefined,
       prose: true,
       weightOf: (each) => Number(isProblem(each)),
       toneOf: (each) => (isProblem(each) ? 'bad' : undefined),
@@ -93,8 +93,10 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   }));
   const routine = routineCounts(own.filter((failure) => !isShown(failure)));
   const events = [...errors, ...shrunkListings(facts, subjects), ...closeEvents(facts, subjects)];
+  // The model keeps no failure for an error that is a normal step of the protocol.
+  const unless = events.length === 0 ? plain('none seen, or only routine ones') : undefined;
   const note = message`${events.length > 0 ? 'also' : 'only'} errors that are usually routine: ${say.listed(routine)}`;
-  return eventSection(facts, 'Errors and closed connections', events, routine.length > 0 ? note : undefined);
+  return eventSection(facts, 'Errors and closed connections', events, routine.length > 0 ? note : unless);
 }
 
 /** A broker leaves the topics that a client may not describe out of a list of all topics, without an error. */
@@ -164,7 +166,7 @@ function loginSentences({ logins }: PageFacts['cluster'], { details: { login, ha
   const software = accepted?.software ? message` (${say.quoted(`${accepted.software.name} ${accepted.software.version}`)})` : [];
   return [
     message`the login was by ${typed('text', login.mechanism, login.mechanism)}${login.user === null ? '' : message` as user ${typed('user', login.user)}`}`,
-    hasOtherNonce && plain('the client sent back another SCRAM nonce than the one it got'),
+    hasOtherNonce && plain('the SCRAM nonce that the client sent back differs from the one that it got'),
     accepted &&
       message`${say.client(accepted.origin.client)}${software} logged in as that user by ${typed('text', accepted.mechanism ?? '?', accepted.mechanism ?? '?')}`,
   ];

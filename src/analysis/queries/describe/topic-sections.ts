@@ -17,6 +17,10 @@ export function partitionsOf(topic: Topic): Partition[] {
   return Array.from({ length: Math.min(topic.partitionCount ?? 0, MAX_PARTITIONS) }, (_, index) => topic.partition(index));
 }
 
+export function hasTransactions({ flows }: Topic): boolean {
+  return flows.some((flow) => flow.transactionsCommitted + flow.transactionsAborted > 0);
+}
+
 /** The start of the log, from a Fetch response or from ListOffsets. */
 export function logStartOf(facts: PageFacts, partition: Partition): number | null {
   const listed = (facts.told.get(partition) ?? []).map(({ latestLogStart }) => latestLogStart);
@@ -96,6 +100,7 @@ export function partitionSection(facts: PageFacts, topic: Topic): Section {
       },
     ],
     {
+      note: hasTransactions(topic) ? plain('offsets also count transaction markers') : undefined,
       weightOf: ({ isr, replicas, stable, written }) => (written ?? 0) + (isr.length < replicas.length || stable !== null ? UNHEALTHY : 0),
       facts: [
         diskBytes.size > 1 && message`the ${diskBytes.size} partitions have ${say.bytes(total)} on disk together${replicated}`,
