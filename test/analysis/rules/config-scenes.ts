@@ -52,6 +52,20 @@ const onePartition: ScriptedExchange = {
   version: 7,
   response: { ...nodes.response, topics: [{ errorCode: 0, name: 'orders', isInternal: false, partitions }] },
 };
+const unevenPartitions: ScriptedExchange = {
+  ...onePartition,
+  response: {
+    ...nodes.response,
+    topics: [
+      {
+        errorCode: 0,
+        name: 'orders',
+        isInternal: false,
+        partitions: [...partitions, { ...partitions[0], partitionIndex: 1, replicaNodes: [1, 2] }],
+      },
+    ],
+  },
+};
 const manyKeys = ['flush.ms', 'segment.ms', 'segment.jitter.ms', 'delete.retention.ms', 'file.delete.delay.ms'].map(
   (key) => [key, SET, hour] as const,
 );
@@ -115,6 +129,13 @@ export const configScenes: readonly Scene[] = [
       'notice: CreateTopics did not give topic "orders" the requested replication factor | ' +
       'Client "ops" created topic "orders", but did not get what it asked for. There were 3 replicas instead of 1.',
     nearMiss: [ops(create(1, {}, { replicationFactor: 3 }, { replicationFactor: 3 }))],
+  },
+  {
+    code: 'replicas-short',
+    about: 'in one partition, while another has more replicas',
+    trigger: [ops(read(1, { 'min.insync.replicas': '2' }, OWN), unevenPartitions)],
+    script: /\| Partition 0 of topic "orders" has only 1 replica, but/,
+    nearMiss: [ops(read(1, { 'min.insync.replicas': '1' }, OWN), unevenPartitions)],
   },
   {
     code: 'config-overridden',

@@ -13,9 +13,9 @@ import { fallbackMessage, resourcesMessage, valueMessage } from './config-change
 /** With more different values at the end, they are counted instead of listed. */
 const MAX_LISTED = 2;
 
-/** How long changes held, and the values at the end of the capture. */
-export function outcomeSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
-  return [heldSentence(changes), ...endSentences(cluster, changes)];
+/** How long changes held, and the values at the end of the capture. With `namesAuthor`, also who replaced the new values. */
+export function outcomeSentences(cluster: Cluster, changes: readonly ConfigChange[], namesAuthor = true): Sentences {
+  return [heldSentence(changes, namesAuthor), ...endSentences(cluster, changes)];
 }
 
 /** The clients that {@link outcomeSentences} names. */
@@ -31,7 +31,7 @@ function isReplaced({ next }: ConfigChange): boolean {
 }
 
 /** `client "oncall" undid the change 12 s later`, for the first change that another one replaced. */
-function heldSentence(changes: readonly ConfigChange[]): Message | null {
+function heldSentence(changes: readonly ConfigChange[], namesAuthor: boolean): Message | null {
   const change = changes.find(isReplaced);
   if (!change?.next) return null;
   const { at, next } = change;
@@ -45,7 +45,7 @@ function heldSentence(changes: readonly ConfigChange[]): Message | null {
   // The last value is in the sentence on the end of the capture.
   const isBetween = changes.length === 1 && next.next !== null && !next.isUndo && !next.isSecret;
   const value = isBetween && next.to.value !== null ? message` with ${valueMessage(next.key, next.to.value, change.to.value)}` : '';
-  if (next.by === null) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'}${value} ${when}`;
+  if (next.by === null || !namesAuthor) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'}${value} ${when}`;
   return message`${say.actor(next.by)} ${next.isUndo ? 'undid' : 'overwrote'} ${what}${value} ${when}`;
 }
 

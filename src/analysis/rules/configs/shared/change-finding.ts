@@ -58,18 +58,20 @@ export function writeFinding(cluster: Cluster, writes: readonly ConfigWrite[], k
 
 /**
  * A finding about changes, with how long they held and the values at the end of the capture. If the old values are back, the title says so,
- * and `afterUndo` replaces the rule's advice. Only harmful changes have that.
+ * and `afterUndo` replaces the rule's advice.
+ * Only harmful changes have that advice, and only their findings name who ended them.
  */
 export function findingWithOutcome(
   cluster: Cluster,
   changes: readonly ConfigChange[],
   { title, text, keys = [], afterUndo }: Pick<Finding, 'title' | 'text'> & Pick<Mentioned, 'keys'> & { readonly afterUndo?: string },
 ): Finding {
-  const isUndone = afterUndo !== undefined && areRestored(cluster, changes);
+  const isHarmful = afterUndo !== undefined;
+  const isUndone = isHarmful && areRestored(cluster, changes);
   return {
-    ...changeFinding(cluster, changes, { keys, clients: laterAuthors(changes) }),
+    ...changeFinding(cluster, changes, { keys, clients: isHarmful ? laterAuthors(changes) : [] }),
     title: isUndone ? message`${title} (later undone)` : title,
-    text: [...text, ...outcomeSentences(cluster, changes)],
+    text: [...text, ...outcomeSentences(cluster, changes, isHarmful)],
     action: isUndone ? afterUndo : undefined,
   };
 }
