@@ -42,8 +42,10 @@ export function showDescription(page: Description, view: DescriptionView, printe
   ];
   // One page of each kind.
   const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);
-  const commands = related.slice(0, RELATED_PAGES).flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
-  const [top, bottom] = [head, commands].map((all) => all.map((cell) => printer.text(cell)).join('')) as [string, string];
+  const top = head.map((cell) => printer.text(cell)).join('');
+  const commands = related
+    .flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '))
+    .map((cell) => printer.text(cell));
   const render = (section: Section, rows: number, facts: number): Shown => ({
     section,
     rows,
@@ -56,7 +58,8 @@ export function showDescription(page: Description, view: DescriptionView, printe
     return render(section, isCut ? Math.min(rows.length, INDEX_ROWS) : rows.length, facts.length);
   });
   /** Shortens the sections that have more than `least` rows and facts, until the page fits or none is left. */
-  const fitted = (separator: string, least: number) => {
+  const fitted = (separator: string, least: number, relatedPages: number) => {
+    const bottom = commands.slice(0, relatedPages).join('');
     for (let sections = whole; ; ) {
       const text = joined([top, ...sections.map((each) => each.text), bottom], separator);
       const [longest] = sections.filter(({ rows, facts }) => rows + facts > least).sort((one, other) => excessOf(other) - excessOf(one));
@@ -66,9 +69,9 @@ export function showDescription(page: Description, view: DescriptionView, printe
       sections = sections.with(sections.indexOf(longest), shorter);
     }
   };
-  // The blank lines between sections go before a section loses its last few rows.
-  const spaced = fitted('\n', 2 * FEW_ROWS);
-  return page.isIndex || linesIn(spaced) <= view.lines ? spaced : fitted('', 1);
+  // A related page goes first. Then the blank lines between sections go, before a section loses its last few rows.
+  const spaced = [RELATED_PAGES, 1].map((relatedPages) => fitted('\n', 2 * FEW_ROWS, relatedPages));
+  return spaced.find((text) => page.isIndex || linesIn(text) <= view.lines) ?? fitted('', 1, 1);
 }
 
 /** Consecutive sections of one line each need no blank line between them. */

@@ -123,7 +123,7 @@ function closeSentences({ cluster }: PageFacts, opening: Message, closes: NonEmp
   const counts = closes.map((close) => close.requests);
   const isEarly = by === 'server' && counts.every((count) => count <= 2);
   return [
-    message`${opening} ${moment}`,
+    message`${opening}, ${moment}`,
     // `KafkaApis.handleProduceRequest`
     by === 'server' &&
       request.declared?.acks === 0 &&

@@ -68,7 +68,7 @@ export function configSection(facts: PageFacts, configured: Configured | undefin
   return table(
     facts,
     title,
-    rows.sort((one, other) => other.rank - one.rank),
+    rows.sort((one, other) => other.rank - one.rank || governing.indexOf(one.last.key) - governing.indexOf(other.last.key)),
     [...valueColumns(facts), isExplained && { heading: '', of: meaning }],
     {
       note: say.joined('; ', when, others > 0 && !hasKey && message`${say.counted(others, 'other key')} not overridden`),

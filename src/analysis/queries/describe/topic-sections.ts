@@ -2,6 +2,7 @@ import { grouped, indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import { sizeText } from '../../../base/text/quantities.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
+import { positionsOf } from '../../entities/positions.ts';
 import { type Flow, inPartition, logsOf, type Partition, type Topic, topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
@@ -52,6 +53,8 @@ export function partitionSection(facts: PageFacts, topic: Topic): Section {
   );
   if (partitions.length === 0) return { title: 'Partitions', note: plain('not seen') };
 
+  // Without transactions, a lower last stable offset is merely older than the log end, which Produce responses show too.
+  const mayBeHeldBack = hasTransactions(topic) || positionsOf(cluster).some((each) => each.topic === topic && each.wait !== null);
   const valuesOf = (partition: Partition) => {
     const { leader = null, isr = [], replicas = [] } = laterChanges.get(partition.index)?.[0].from ?? topic.stateOf(partition.index) ?? {};
     const { highWatermark, lastStableOffset } = facts.logOf(partition) ?? {};
@@ -64,7 +67,7 @@ export function partitionSection(facts: PageFacts, topic: Topic): Section {
       start: logStartOf(facts, partition),
       firstEnd: highWatermark?.first?.value,
       end: highWatermark?.value,
-      stable: lastStableOffset === highWatermark?.value ? null : (lastStableOffset ?? null),
+      stable: mayBeHeldBack && lastStableOffset !== highWatermark?.value ? (lastStableOffset ?? null) : null,
       written: recordsProduced === 0 && recordsUnconfirmed ? null : recordsProduced,
       disk: bytes === undefined ? null : sizeText(bytes),
     };
