@@ -14,18 +14,20 @@ interface Node {
   readonly value?: Node | null;
   readonly left?: Node;
   readonly superClass?: Node | null;
-  readonly body?: { readonly body: readonly Node[] };
+  readonly body?: { readonly end: number; readonly body: readonly Node[] };
 }
 
-type Edit = readonly [node: Node, replacement: string];
+const PUBLIC_FIELDS = "Object.fromEntries(Object.entries(this).filter(([key]) => !key.startsWith('$')))";
+
+type Edit = readonly [range: Pick<Node, 'start' | 'end'>, replacement: string];
 
 /**
  * A plugin for the command's bundle. It turns `#private` members into ordinary properties, and removes the declarations of fields without
  * an initial value. V8 looks a private member up by a symbol in the class's scope, and checks the object's class at each call of a private
- * method. It also learns less about a field that is first defined as `undefined`. Together that costs `summary` 5 % of its time (Node 20).
+ * method. It also learns less about a field that is first defined as `undefined`. Together that costs `summary` 2 to 3 % of its time (Node 20).
  *
- * The renamed fields are enumerable. So an object of these folders that has private fields must not be spread into a row, and needs a
- * `toJSON` if it is serialized. test/package/plain-members.test.ts compares the output with that of the unbundled code.
+ * The renamed fields are enumerable, so each class gets a `toJSON` that leaves them out. An object with private fields must not be spread
+ * into a row. test/package/plain-members.test.ts compares the output with that of the unbundled code.
  */
 export const plainMembers: Plugin = {
   name: 'plain-members',
@@ -54,8 +56,15 @@ function* editsIn(tree: unknown, names: ReadonlyMap<string, string>): Generator<
   else {
     const isClass = node.type === 'ClassDeclaration' || node.type === 'ClassExpression';
     const inner = isClass ? new Map([...names, ...plainNamesOf(node)]) : names;
+    if (isClass) yield* addedToJson(node);
     for (const child of Object.values(node)) yield* editsIn(child, inner);
   }
+}
+
+function* addedToJson({ body, superClass }: Node): Generator<Edit> {
+  if (!body?.body.some(({ key }) => key?.type === 'PrivateIdentifier') || body.body.some(({ key }) => key?.name === 'toJSON')) return;
+  const method = `toJSON() { return ${superClass ? 'super.toJSON?.() ?? ' : ''}${PUBLIC_FIELDS}; }`;
+  yield [{ start: body.end - 1, end: body.end - 1 }, method];
 }
 
 /** A subclass may have a private member with the same name as its superclass, so its names include the class's name. */

@@ -17,6 +17,16 @@ test('a class with plain members behaves as before, also where a subclass has th
   t.deepEqual(Array.from(runInNewContext(plain(code))), ['→ #count2', 10]);
 });
 
+test('private fields stay out of JSON', (t) => {
+  const code = `
+    class Base { #self = this; id = 1; }
+    class Derived extends Base { #other = this; name = 'a'; }
+    class Named { toJSON() { return 'named'; } }
+    class Sub extends Named { #self = this; }
+    JSON.stringify([new Derived(), new Sub()]);`;
+  t.is(runInNewContext(plain(code)), runInNewContext(code));
+});
+
 test('a test for a private member fails the build', (t) => {
   t.throws(() => plain('class A { #a = 1; static is(x) { return #a in x; } }'), { message: /not supported/ });
 });
