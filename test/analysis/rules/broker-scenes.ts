@@ -158,6 +158,34 @@ export const brokerScenes: readonly Scene[] = [
     nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {
+    code: 'broker-unresponsive',
+    about: 'the title names the listener if another listener of the broker responds',
+    trigger: [
+      monitor,
+      heldBack,
+      connectionFrom('reader', [{ ...poll(6), takes: 10 }]),
+      connectionFrom('inner', [write(8), write(11), write(14)], { server: '10.0.0.1:9093' }),
+    ],
+    script: /^problem: No response came from broker 1 \(10.0.0.1:9092\) for 10 s/,
+    nearMiss: [monitor, heldBack],
+  },
+  {
+    code: 'isr-shrunk',
+    about: 'a replica that was missing from the start is not said to have left',
+    trigger: [
+      connectionFrom(
+        'ui',
+        [
+          [1, 2],
+          [1, 2, 3],
+          [1, 2],
+        ].map((isrNodes, at) => ordersMetadata(10 * at, { isrNodes })),
+      ),
+    ],
+    script: /Broker 3 was missing from the ISR .* The capture does not show its return/,
+    nearMiss: [monitor],
+  },
+  {
     code: 'isr-shrunk',
     about: 'is a problem where acks=all waited for it',
     trigger: [monitor, heldBack, connectionFrom('ui', [ordersMetadata(17, { isrNodes: [1, 2] })])],

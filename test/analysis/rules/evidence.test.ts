@@ -29,7 +29,7 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'clients-fenced': ERROR,
   'closed-after-handshake': CLOSED,
   'closed-unanswered': CLOSED,
-  'connection-churn': /client closed/,
+  'connection-churn': /opened [\d,]+ connections/,
   'connection-limit': CLOSED,
   'connection-refused': /server (refused|closed)/,
   'delivery-limit-reached': /delivery count \d/,
