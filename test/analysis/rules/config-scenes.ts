@@ -61,7 +61,7 @@ const unevenPartitions: ScriptedExchange = {
         errorCode: 0,
         name: 'orders',
         isInternal: false,
-        partitions: [...partitions, { ...partitions[0], partitionIndex: 1, replicaNodes: [1, 2] }],
+        partitions: [...partitions, { ...partitions[0], partitionIndex: 1, replicaNodes: [1, 2], isrNodes: [1, 2] }],
       },
     ],
   },
