@@ -456,14 +456,14 @@ test('--redact hides the names in a profile, and keeps its settings', async (t) 
 test('without a problem, summary shows the unusual clients of 5,000 on one screen', async (t) => {
   const steady = range(4000).map((n) => connectionOnPort(`steady-${n}`, 2000 + n, write(n / 4000), write(2)));
   const brief = range(999).map((n) =>
-    closed(connectionOnPort(`job-${n}`, 1, write(n / 1000)), { client: `10.1.${n >> 8}.${n & 255}:${30_000 + n}` }),
+    closed(connectionOnPort(`job-${n}`, 1, write(n / 1000)), { closedBy: 'server', client: `10.1.${n >> 8}.${n & 255}:${30_000 + n}` }),
   );
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nNetwork/);
   t.regex(
     screen,
-    /No known fault found .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit, ended during the capture\n.*never\s+committed.*• {2}job-/s,
+    /No known fault found .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
   );
   t.regex(screen, /4,99\d more clients, 99\d of them unusual: kafka-dissect summary/);
   t.notRegex(screen, /steady-/);
@@ -480,7 +480,7 @@ test('summary shows steady clients only where there are few', async (t) => {
     return (await runCli(['summary', '-f', 'table', path])).stdout;
   };
   t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms in the client/);
-  t.regex(await screenOf(4), /No known fault found .*\n\n4 clients with nothing unusual: /);
+  t.regex(await screenOf(4), /No known fault found .*\n\n4 clients with nothing unusual: /s);
 });
 
 test('the verdict does not take the largest topics and groups for all of them', async (t) => {

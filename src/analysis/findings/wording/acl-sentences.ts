@@ -22,8 +22,6 @@ import { PROPAGATION_MILLIS } from '../../timings.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 
-export { grantMessage };
-
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & {
   readonly failure: Failure;

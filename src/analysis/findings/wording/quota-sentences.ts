@@ -18,8 +18,6 @@ import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { UNKNOWN_USER } from './acl-sentences.ts';
 
-export { quotaMessage, quotaValueMessage };
-
 /**
  * Sentences on the quota that applied to a throttled client, or else on the closest one, and the `quotas` that they name. No sentences if
  * the capture shows no quotas.

@@ -1,3 +1,4 @@
+import { grantMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
@@ -5,8 +6,6 @@ import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/q
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { namedResource } from '../../entities/resources.ts';
 import * as say from '../../findings/say.ts';
-import { grantMessage } from '../../findings/wording/acl-sentences.ts';
-import { quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
 import { quotaClientOf, quotasFor } from '../../inference/requests/quota-decisions.ts';
 import { spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';

@@ -1,1 +1,0 @@
-export { aclMessage } from './acl-sentences.ts';
