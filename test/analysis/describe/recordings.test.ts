@@ -63,8 +63,7 @@ for (const file of counted.map((name) => `test/data/${name}.pcap.gz`)) {
       const expected = Array.from(
         indexed(own, ({ apiName }) => apiName),
         ([api, same]) => {
-          const bytes = (side: string) =>
-            bytesText(sumOf(same, (each) => each[`${side}Frame`]?.bytes ?? 0));
+          const bytes = (side: string) => bytesText(sumOf(same, (each) => each[`${side}Frame`]?.bytes ?? 0));
           return [api, countText(same.length), bytes('request'), bytes('response')];
         },
       );
