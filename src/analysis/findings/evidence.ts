@@ -34,6 +34,8 @@ export interface Selection {
   readonly slowerThanSeconds?: number;
   /** When the cause began, if that is not the finding's `first` or `proof`. */
   readonly since?: Instant | null | undefined;
+  /** A group whose `describe` page shows more than the view. The view is still used if the user gave a filter, which a page can't keep. */
+  readonly page?: Group;
 }
 
 const envelopes = apiKeysOf('Envelope');

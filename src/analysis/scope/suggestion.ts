@@ -37,6 +37,7 @@ const topicApis = apiKeysOf(
 export function suggestion(finding: Finding, scope: Scope): Command | null {
   const { evidence, first, last, proof } = finding;
   if (evidence === null) return null;
+  if (evidence.page && scope.filter === null) return { words: ['describe'], options: filterWords(resourceFilter(evidence.page)) };
   const at = proof ?? first;
   const { since, until, localTime, resource, topic, group, key, nonDefault, ...ofExchanges } = scope.filter?.options ?? {};
   const filters = filterWords({ ...(at !== null && scope.hasPacket(at) ? ofExchanges : addressesOf(finding, scope)), localTime });

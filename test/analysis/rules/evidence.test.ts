@@ -21,7 +21,7 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'answer-overdue': UNANSWERED,
   'answers-slow': SLOW,
   'api-not-offered': /\d APIs?/,
-  'assignment-empty': /assigned nothing/,
+  'assignment-empty': /assigned nothing|last assigned .* nothing/,
   'began-at-end': /latest|ShareFetch .* (@10|no records)/,
   'broker-stopped': /server (closed|reset|refused)|slow: /,
   'broker-unresponsive': SLOW,
@@ -129,3 +129,16 @@ test.serial("a command has its finding's time and topic, and drops a filter that
   t.is(cause, 'timeline --topic invoices --key max.message.bytes');
   t.regex(symptom ?? '', /--client-id billing --error MESSAGE_TOO_LARGE --topic invoices\S* --since 00:19:54\S* --until 00:20:05$/);
 });
+
+for (const [name, code, group, view] of [
+  ['one-group-for-two-topics', 'assignment-mismatch', 'backend', 'trace'],
+  ['member-without-partitions', 'assignment-empty', 'trading', 'trace'],
+  ['commits-one-too-low', 'commit-too-low', 'refunding', 'traffic'],
+] as const) {
+  test.serial(`${code} suggests the page of its group, unless that would drop the user's filter`, async (t) => {
+    const see = async (...options: string[]) =>
+      (await findings(...options, `test/data/findings/${name}.pcap.gz`)).find((row) => row.code === code)?.see;
+    t.deepEqual(await see(), ['describe', '--group', group]);
+    t.is((await see('--client', '0.0.0.0/0'))?.[0], view);
+  });
+}

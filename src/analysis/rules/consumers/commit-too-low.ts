@@ -63,7 +63,7 @@ function lowCommitsAmong(cluster: Cluster, all: readonly CommittedOffset[]): Fin
     first: instantAt(committed.first?.time ?? 0),
     proof: committer.first,
     resource: group,
-    evidence: { view: 'traffic', rows: 'lag', resource: group },
+    evidence: { view: 'traffic', rows: 'lag', resource: group, page: group },
     subjects: [group],
   });
 }

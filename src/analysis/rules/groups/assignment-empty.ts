@@ -149,6 +149,7 @@ function idleMembers(cluster: Cluster, membership: Membership): Finding | null {
     last: member.latest.last,
     ...sentBy(member.origin),
     // The JoinGroup has the subscription that led to the assignment.
-    ...groupFields(membership, cluster.groups.participants.of(member)?.join?.first),
+    ...groupFields(membership),
+    evidence: { view: 'trace', resource: group, since: cluster.groups.participants.of(member)?.join?.first, page: group },
   };
 }

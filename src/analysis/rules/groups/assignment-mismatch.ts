@@ -63,6 +63,7 @@ export const assignmentMismatch: Rule = {
         last: latest.last,
         proof: rebalance.leader?.sync?.first ?? null,
         ...groupFields(membership),
+        evidence: { view: 'trace', resource: group, page: group },
         harm: { kind: 'blocked', clients: wrong.length, millis },
         subjects: [group],
       };
