@@ -20,11 +20,11 @@ interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes
  * client's leg is in the capture too. Such a leg repeats requests that are still pending on the client's leg.
  *
  * A TCP proxy keeps the correlation ids. A Kafka proxy such as Kroxylicious assigns its own, so that its requests look like those of a
- * second process with the same client id. They count as copies only if they go to another server, each repeats a request of its own, and
- * each is answered before that request is.
+ * second process with the same client id. They count as copies only if they go to another server, each repeats a different request of the client,
+ * and each is answered before that request is.
  */
 export class ProxyLegs {
-  /** For each leg to a broker, the request that its latest compared request repeats. */
+  /** For each leg to a broker, the client's request that it forwarded last, among those compared. */
   readonly #originals = new WeakMap<KafkaConnection, InFlight>();
   /** The requests of all connections, oldest first. */
   readonly #inFlight: InFlight[] = [];

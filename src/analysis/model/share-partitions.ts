@@ -69,7 +69,7 @@ export class SharePartitions extends PerClusterStore {
   /** The join that created each group. */
   readonly creations = this.perCluster<string, Origin>('new share groups', MAX_SHARE_ENTRIES);
   readonly #partitions = this.perCluster<string, SharePartition>('partitions of share groups', MAX_SHARE_ENTRIES);
-  /** For partitions, acquisitions and expired locks. It refuses a partition before the map would evict one. */
+  /** For partitions, acquisitions and expired locks. When it is used up, new partitions are left out, so none is evicted. */
   readonly #budget = this.budget(IN_FLIGHT, MAX_SHARE_ENTRIES);
 
   all(): Iterable<SharePartition> {
@@ -109,7 +109,7 @@ export class SharePartitions extends PerClusterStore {
     }
   }
 
-  /** The leader writes this before it responds to the acknowledgement that caused it, which may be a rejection. */
+  /** Marks records as archived. The leader does that before it responds to the acknowledgement, so a rejection may be read later. */
   archived(event: ShareEvent, range: AcquiredRange): void {
     const partition = this.#partitions.get(event.origin.server, shareKey(event));
     if (partition === undefined) return;

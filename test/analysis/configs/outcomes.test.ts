@@ -39,7 +39,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a cut that is undone in two steps',
     [cut, oncall(set(84, DAY), set(104, WEEK))],
-    /^retention-cut: .* \(later undone\) .* overwrote the change with 1 day 82 s later\. .* was 7 days again, as set 102 s after this change/m,
+    /^retention-cut: .* \(later undone\) .* overwrote the change 82 s later, with 1 day\. .* was 7 days again, as set 102 s after the first change/m,
   ],
   [
     'a cut that is only eased',

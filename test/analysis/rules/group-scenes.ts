@@ -244,7 +244,7 @@ export const groupScenes: readonly Scene[] = [
     trigger: streamsMemberDies([0, 1]),
     script:
       'notice: Group "billing" waited 42 s for a rebalance after a member was gone | Client "dies" closed its connection without leaving group "billing". ' +
-      'The group rebalanced without it 42 s later, after its session timeout. Until then it kept partition 1 of topic "orders".',
+      'The group rebalanced without it 42 s later, after its session timeout. Until then that member kept partition 1 of topic "orders".',
     nearMiss: streamsMemberDies([0, 1], streamsEpoch(7, 'b', -1, -1)),
   },
   {

@@ -57,14 +57,15 @@ export const shareScenes: readonly Scene[] = [
     about: "the group's limit; not a record that is accepted on its last delivery",
     trigger: [limit(3), worker(1, failing(3))],
     script:
-      'problem: 1 record of topic "orders" reached the delivery limit of share group "workers" | In topic "orders", offset 7 of partition 0 was delivered 3 times to share group "workers". On the last delivery, client "worker-1" released it. That is the limit (share.delivery.count.limit), so the group will not get it again.',
+      'problem: 1 record of topic "orders" reached the delivery limit of share group "workers" | In topic "orders", offset 7 of partition 0 was delivered 3 times to share group "workers". On the last delivery, client "worker-1" released it. That many deliveries are the limit (share.delivery.count.limit), so the group will not get it again.',
     nearMiss: [limit(3), worker(1, failing(3, ACCEPT))],
   },
   {
     code: 'delivery-limit-reached',
     about: 'the default limit; not where the group has a higher one',
     trigger: [worker(1, failing(5), shareFetch(10))],
-    script: /probably reached .* That is the default limit, and the capture shows no further delivery\. The capture lacks the group's own/,
+    script:
+      /probably reached .* That many deliveries are the default limit, and the capture shows no further delivery\. The capture lacks the group's own/,
     nearMiss: [limit(6), worker(1, failing(5), shareFetch(10))],
   },
   {

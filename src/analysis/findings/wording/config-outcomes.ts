@@ -13,9 +13,9 @@ import { fallbackMessage, resourcesMessage, valueMessage } from './config-change
 /** With more different values at the end, they are counted instead of listed. */
 const MAX_LISTED = 2;
 
-/** How long changes held, and the values at the end of the capture. With `namesAuthor`, also who replaced the new values. */
-export function outcomeSentences(cluster: Cluster, changes: readonly ConfigChange[], namesAuthor = true): Sentences {
-  return [heldSentence(changes, namesAuthor), ...endSentences(cluster, changes)];
+/** How long changes held, and the values at the end of the capture. With `shouldNameAuthor`, also who replaced the new values. */
+export function outcomeSentences(cluster: Cluster, changes: readonly ConfigChange[], shouldNameAuthor = true): Sentences {
+  return [heldSentence(changes, shouldNameAuthor), ...endSentences(cluster, changes)];
 }
 
 /** The clients that {@link outcomeSentences} names. */
@@ -31,7 +31,7 @@ function isReplaced({ next }: ConfigChange): boolean {
 }
 
 /** `client "oncall" undid the change 12 s later`, for the first change that another one replaced. */
-function heldSentence(changes: readonly ConfigChange[], namesAuthor: boolean): Message | null {
+function heldSentence(changes: readonly ConfigChange[], shouldNameAuthor: boolean): Message | null {
   const change = changes.find(isReplaced);
   if (!change?.next) return null;
   const { at, next } = change;
@@ -43,13 +43,14 @@ function heldSentence(changes: readonly ConfigChange[], namesAuthor: boolean): M
       ? message`${say.duration(elapsed(at, next.at))} later`
       : message`within ${say.duration(elapsed(change.notBefore, next.notAfter))}`;
   // The last value is in the sentence on the end of the capture.
-  const isBetween = changes.length === 1 && next.next !== null && !next.isUndo && !next.isSecret;
-  const value = isBetween && next.to.value !== null ? message` with ${valueMessage(next.key, next.to.value, change.to.value)}` : '';
-  if (next.by === null || !namesAuthor) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'}${value} ${when}`;
-  return message`${say.actor(next.by)} ${next.isUndo ? 'undid' : 'overwrote'} ${what}${value} ${when}`;
+  const isIntermediateValue = changes.length === 1 && next.next !== null && !next.isUndo && !next.isSecret;
+  const value =
+    isIntermediateValue && next.to.value !== null ? message`, with ${valueMessage(next.key, next.to.value, change.to.value)}` : '';
+  if (next.by === null || !shouldNameAuthor) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'} ${when}${value}`;
+  return message`${say.actor(next.by)} ${next.isUndo ? 'undid' : 'overwrote'} ${what} ${when}${value}`;
 }
 
-/** The values at the end of the capture. Nothing for a key that brokers don't list, since its value is unknown. */
+/** The values at the end of the capture. A key that DescribeConfigs doesn't return is left out, since its value is unknown. */
 export function endSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
   const all = outcomesOf(cluster, changes).filter(({ last }) => !isMissing(last, cluster));
   const [deleted, existing] = [all.filter(({ deletedAt }) => deletedAt !== null), all.filter(({ deletedAt }) => deletedAt === null)];
@@ -71,7 +72,7 @@ function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
     const values = ends.map((each) => message`${say.configKey(each.change.key)} was ${endMessage(each)}${each.isRestored ? ' again' : ''}`);
     const [{ change, last }] = outcomes as [Outcome];
     const isLater = outcomes.length === 1 && last !== change && last !== change.next;
-    const since = isLater ? message`, as set ${say.duration(elapsed(change.at, last.at))} after this change` : '';
+    const since = isLater ? message`, as set ${say.duration(elapsed(change.at, last.at))} after the first change` : '';
     return message`at the end of the capture, ${say.listed(values)}${since}`;
   }
   const [kept, restored] = [outcomes.filter(isUnchanged).length, outcomes.filter(({ isRestored }) => isRestored).length];

@@ -121,7 +121,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
     title: message`share ${say.group(group)} ${probably}${hadRecords ? 'skipped the existing records' : 'began at the end'} of ${say.topic(topic)}`,
     text: [
       message`share ${say.group(group)} was new in ${say.partitions(starts.map(({ partition }) => partition))}`,
-      message`it ${probably}began at ${where}, and so skipped up to ${say.counted(skipped, 'earlier record')}`,
+      message`it ${probably}began at ${where}, and so skipped up to ${say.counted(skipped, 'earlier record')}${starts.length > 1 ? ' in total' : ''}`,
       isLatest
         ? message`its ${say.configKey(RESET_KEY)} is latest`
         : message`the capture lacks its ${say.configKey(RESET_KEY)}, whose default is latest`,

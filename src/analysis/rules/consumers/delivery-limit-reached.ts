@@ -30,37 +30,37 @@ export const deliveryLimitReached: Rule = {
   causedBy: ['lock-expired'],
   *find(cluster) {
     const all = sharePartitionsOf(cluster)
-      .flatMap((share) => share.acquisitions.flatMap((held) => atLimit(cluster, share, held) ?? []))
-      .sort((one, other) => compareTimes(one.held.origin.first, other.held.origin.first));
-    for (const same of grouped(all, ({ share, sign }) => [share.group.serial, share.topic.serial, sign === 'default']))
+      .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(cluster, share, acquisition) ?? []))
+      .sort((one, other) => compareTimes(one.acquisition.origin.first, other.acquisition.origin.first));
+    for (const same of grouped(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
       yield describe(same);
   },
 };
 
-/** Records that the broker has given up. */
+/** Records that the broker will not deliver to the group again. */
 interface Discarded {
   readonly share: SharePartition;
-  readonly held: Acquisition;
+  readonly acquisition: Acquisition;
   /** How the last delivery ended; `acquired` if the member never acknowledged it, but its lock is not known to have expired. */
   readonly outcome: Acquisition['state'];
   /** What shows the limit: the group's config, the broker's request that archives the records, or only the broker's default. */
-  readonly sign: 'config' | 'archived' | 'default';
+  readonly knownFrom: 'config' | 'archived' | 'default';
 }
 
 const deliveriesByGroup = derived((cluster) => indexed(shareDeliveriesIn(cluster), ({ group }) => group));
 
-function atLimit(cluster: Cluster, share: SharePartition, held: Acquisition): Discarded | null {
-  const { deliveryCount, isArchived, session, latest } = held;
-  const outcome = held.state === 'acquired' && hasExpired(held, session.latest) ? 'expired' : held.state;
+function atLimit(cluster: Cluster, share: SharePartition, acquisition: Acquisition): Discarded | null {
+  const { deliveryCount, isArchived, session, latest } = acquisition;
+  const outcome = acquisition.state === 'acquired' && hasExpired(acquisition, session.latest) ? 'expired' : acquisition.state;
   if (deliveryCount < MIN_DELIVERY_LIMIT || (outcome === 'acquired' && !isArchived)) return null;
   const limit = groupConfigAt(cluster, share, LIMIT_KEY, latest.first);
-  if (limit !== null) return deliveryCount >= Number(limit) ? { share, held, outcome, sign: 'config' } : null;
-  const isAtDefault = deliveryCount === defaultLimit(cluster, held);
+  if (limit !== null) return deliveryCount >= Number(limit) ? { share, acquisition, outcome, knownFrom: 'config' } : null;
+  const isAtDefault = deliveryCount === defaultLimit(cluster, acquisition);
   // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
-  if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, held, outcome, sign: 'archived' } : null;
+  if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, acquisition, outcome, knownFrom: 'archived' } : null;
   if (!isAtDefault || !(elapsed(latest.last, session.latest.first) >= REDELIVERY_MILLIS)) return null;
   const highest = maxOf(deliveriesByGroup(cluster).get(share.group) ?? [], (each) => each.highestDeliveryCount);
-  return highest === deliveryCount ? { share, held, outcome, sign: 'default' } : null;
+  return highest === deliveryCount ? { share, acquisition, outcome, knownFrom: 'default' } : null;
 }
 
 function defaultLimit({ configs }: Cluster, { origin: { server, first } }: Acquisition): number {
@@ -71,20 +71,20 @@ function defaultLimit({ configs }: Cluster, { origin: { server, first } }: Acqui
 function describe(all: NonEmpty<Discarded>): Finding {
   const [first] = all;
   const { group, topic } = first.share;
-  const records = sumOf(all, ({ held }) => sizeOf(held));
-  const [isOne, isCertain] = [records === 1, first.sign !== 'default'];
-  const counts = unique(all, ({ held }) => held.deliveryCount);
-  const times = counts.length === 1 ? say.times(first.held.deliveryCount) : message`up to ${say.times(Math.max(...counts))}`;
+  const records = sumOf(all, ({ acquisition }) => sizeOf(acquisition));
+  const [isOne, isCertain] = [records === 1, first.knownFrom !== 'default'];
+  const counts = unique(all, ({ acquisition }) => acquisition.deliveryCount);
+  const times = counts.length === 1 ? say.times(first.acquisition.deliveryCount) : message`up to ${say.times(Math.max(...counts))}`;
   const expired = all.filter(({ outcome }) => outcome === 'expired');
-  const origins = all.flatMap(({ held }) => [held.origin, held.latest]);
+  const origins = all.flatMap(({ acquisition }) => [acquisition.origin, acquisition.latest]);
   return findingFrom(origins, {
     title: message`${say.counted(records, 'record')} of ${say.topic(topic)} ${isCertain ? '' : 'probably '}reached the delivery limit of share ${say.group(group)}`,
     text: [
-      message`in ${say.topic(topic)}, ${say.listed(all.map(({ share, held }) => offsetsIn(share, held)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
+      message`in ${say.topic(topic)}, ${say.listed(all.map(({ share, acquisition }) => offsetsIn(share, acquisition)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
       message`on the last delivery, ${say.listed(all.map((each) => outcomeText(each, isOne)))}`,
       isCertain
-        ? message`that is the limit (${say.configKey(LIMIT_KEY)}), so the group will not get ${isOne ? 'it' : 'them'} again`
-        : message`that is the default limit, and the capture shows no further delivery`,
+        ? message`that many deliveries are the limit (${say.configKey(LIMIT_KEY)}), so the group will not get ${isOne ? 'it' : 'them'} again`
+        : message`that many deliveries are the default limit, and the capture shows no further delivery`,
       !isCertain && message`the capture lacks the group's own ${say.configKey(LIMIT_KEY)}`,
     ],
     about: { groups: [group], topics: [topic], configKeys: [LIMIT_KEY] },
@@ -96,8 +96,8 @@ function describe(all: NonEmpty<Discarded>): Finding {
   });
 }
 
-function outcomeText({ held, outcome }: Discarded, isOne: boolean): Message {
-  const client = say.client(held.origin.client);
+function outcomeText({ acquisition, outcome }: Discarded, isOne: boolean): Message {
+  const client = say.client(acquisition.origin.client);
   if (outcome === 'released') return message`${client} released ${isOne ? 'it' : 'them'}`;
   return outcome === 'expired' ? message`the lock of ${client} expired` : message`the capture shows no acknowledgement by ${client}`;
 }

@@ -128,7 +128,8 @@ function waitForExpiry(cluster: Cluster, { member, rebalance, partitions }: Expi
   const text: Wait['text'] = (_waited, who) => [
     message`${who} ${hasClosed ? 'closed its connection' : 'stopped sending heartbeats'} without leaving ${say.group(rebalance.group)}`,
     message`the group rebalanced without it ${say.duration(millis)} later, after its session timeout`,
-    partitions.length > 0 && message`until then it kept ${say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions))}`,
+    partitions.length > 0 &&
+      message`until then that member kept ${say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions))}`,
   ];
   return { rebalance, members: [member], millis, since, partitions, awaited: ' after a member was gone', text };
 }

@@ -84,7 +84,7 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof una
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
       message`${closer} closed the connection right after such a Produce ${say.times(origins.length)}`,
       large &&
-        message`these requests had ${say.atLeast(large.sizes, say.bytes)}, while ${say.counted(large.others, 'other such request')} had at most ${say.bytes(large.largestOtherBytes)}`,
+        message`these requests had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.counted(large.others, 'other such request')} had at most ${say.bytes(large.largestOtherBytes)}`,
       message`the records were probably refused and are lost, since a broker has no other way to report an error with acks=0`,
       large && message`probably their batches exceed the size limit of the topic (max.message.bytes)`,
     ],
