@@ -29,8 +29,9 @@ export function unusualFirst(rows: Iterable<ProfileRow>): ProfileRow[] {
 }
 
 /** `billing on 10.0.0.8: did not commit, restarted` */
-export function profileTitle({ clientId, client, unusual }: ProfileRow): string {
-  const reasons = unusual.slice(0, NAMED_TRAITS).map((trait) => traitWords[trait]);
+export function profileTitle({ clientId, client, unusual, reads, writes }: ProfileRow): string {
+  const words = reads.length > 0 && writes.length === 0 ? { ...traitWords, aborts: 'read aborted records' } : traitWords;
+  const reasons = unusual.slice(0, NAMED_TRAITS).map((trait) => words[trait]);
   return `${clientId || '(no client id)'} on ${client}${reasons.length > 0 ? `: ${reasons.join(', ')}` : ''}`;
 }
 

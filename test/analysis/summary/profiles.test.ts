@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
+import { profileTitle } from '../../../src/contract/profile-words.ts';
 import { type ProfileRow, type ReadSettings, summary } from '../../../src/index.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
@@ -393,6 +394,7 @@ test('a profile has the aborted records that a consumer got with read_uncommitte
   const [aborted, committed] = [await readAfter(transaction.abort(1)), await readAfter(transaction.commit(1))];
   t.regex(aborted.text, /10 records .*, 3 of them aborted\./);
   t.deepEqual([aborted.unusual, committed.unusual], [['aborts'], []]);
+  t.regex(profileTitle(aborted), /: read aborted records$/);
 });
 
 test('a profile claims no missing commit where packets of the coordinator are missing', async (t) => {
