@@ -124,7 +124,7 @@ export const shareScenes: readonly Scene[] = [
         shareFetch(22, { acquires: [6, 9, 2] }),
       ),
     ],
-    script: /not acknowledge 6 records .* delivered 6 of them again\. It refused 4 late acknowledgements\./,
+    script: /not acknowledge 6 records .* delivered 6 of them again\. It refused the late acknowledgement of 4 records\./,
     also: ['request-refused'],
     nearMiss: [worker(1, acquires, shareAcknowledge(5, { acknowledges: [0, 9, ACCEPT], acknowledgeErrorCode: INVALID_RECORD_STATE }))],
   },

@@ -46,7 +46,7 @@ function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: ShareParti
     text: [
       message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${say.counted(records, 'record')} of ${say.topic(topic)} before the lock expired`,
       again > 0 && message`the broker delivered ${say.number(again)} of them again`,
-      refused > 0 && message`it refused ${say.counted(refused, 'late acknowledgement')}`,
+      refused > 0 && message`it refused the late acknowledgement of ${say.counted(refused, 'record')}`,
       message`the first lock to expire was on ${offsetsIn(share, first)}, and lasted ${say.duration(first.lockMillis)} (${say.configKey(LOCK_KEY)})`,
     ],
     about: { groups: [group], topics: [topic], configKeys: [LOCK_KEY] },
