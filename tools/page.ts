@@ -5,6 +5,7 @@ import { Zstd } from '@hpcc-js/wasm-zstd';
 import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
 import { grouped } from '../src/base/collections.ts';
 import { toBase85 } from '../src/base/text/base85.ts';
+import { staticImports } from './static-imports.ts';
 import { withoutManual } from './without-manual.ts';
 
 // Builds dist/page.html, the single file without data that `kafka-dissect report` fills. The page's worker runs the same stages as the
@@ -47,7 +48,7 @@ async function bundled(input: string, format: NonNullable<OutputOptions['format'
   const bundle = await rolldown({
     input,
     platform: 'browser',
-    plugins: [browser, withoutManual],
+    plugins: [browser, withoutManual, staticImports],
     transform: { inject: { Buffer: [join(platform, 'browser', 'buffer.ts'), 'Buffer'] }, target: 'es2022' },
     logLevel: 'warn',
   });
