@@ -17,10 +17,14 @@ async function namesIn(words: readonly string[]): Promise<Set<string>> {
 /** What stays is told in other places by the same words: a tool's name, a group's protocol, booleans, small numbers. */
 const ORDINARY = /^(?:<redacted, |true$|false$|ANONYMOUS$|future-tool$|kgo$|classic$)/;
 
-/** A profile repeats the numbers and codecs of requests, which stay readable, as texts. A broker's config may have the same value. */
+/**
+ * Profiles and flows repeat the numbers and codecs of requests, which stay readable, as texts. A broker's config may have the same value, or
+ * that of a flow's role.
+ */
 function withoutClientSettings(stdout: string): string {
-  return stdout.replace(/^\{"type":"profile".*/gm, (row) =>
-    row.replace(/"[a-z.]+\.(?:ms|bytes)":"\d+"|"compression(?:\.type)?":"[a-z4,]+"/g, ''),
+  const withoutCodecCells = stdout.replaceAll('| none,snappy |', '');
+  return withoutCodecCells.replace(/^\{"type":"(?:profile|flow)".*/gm, (row) =>
+    row.replace(/"role":"producer"|"[a-z.]+\.(?:ms|bytes)":"\d+"|"compression(?:\.type)?":"[a-z4,]+"/g, ''),
   );
 }
 

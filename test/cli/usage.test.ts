@@ -23,7 +23,11 @@ const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ['an option of tshark', ['-Y', 'kafka', 'x.pcap'], /there is no option -Y: --resource/],
   ['a value for a flag', ['--strict=maybe', 'x.pcap'], /--strict stands alone, or takes true or false, not maybe/],
   ['two keys', ['--redact=a', '--redact=b', 'x.pcap'], /--redact is given twice: leave one out/],
-  ["another command's format", ['-f', 'markdown', 'x.pcap'], /not markdown; that is for summary, traffic, trace, timeline or diff/],
+  [
+    "another command's format",
+    ['-f', 'markdown', 'x.pcap'],
+    /not markdown; that is for summary, describe, traffic, trace, timeline or diff/,
+  ],
   ['a format left out', ['x.pcap', '--format'], /--format needs tree, ndjson, line, configs or csv/],
   ['an option in place of a value', ['--key', '--quiet', 'x.pcap'], /--key needs a value, and --quiet is an option/],
   ['standard input twice', ['-', '-'], /- is given more than once/],

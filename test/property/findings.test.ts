@@ -123,7 +123,9 @@ for (const { name, segments, original, clientIds, servers } of cases) {
         const rows = await findingsOf(withInserted(segments, added, timeOf(response)));
         const others = rows.filter((row) => row.severity === 'problem' || !isAboutBystander(row));
         t.deepEqual(verdicts(others), verdicts(original), `behind packet ${response.packet.number}`);
-        t.false(others.some(({ text }) => text.includes(BYSTANDER)));
+        // A refused client is rightly compared with one that the same server accepted.
+        const isComparison = ({ code, text }: FindingRow) => code === 'connection-refused' && text.includes('had a working connection');
+        t.false(others.some((row) => row.text.includes(BYSTANDER) && !isComparison(row)));
       }
     });
   }

@@ -79,6 +79,8 @@ const needsEvidence: readonly (readonly [about: string, change: keyof typeof cha
   ['for long, not while a change spreads', 'host names', 'brokers-disagree'],
   ['in their files, if they are of one cluster', 'host names', 'brokers-disagree'],
   ['on one broker that had the longer retention', 'host names', 'brokers-disagree'],
+  // Only its address shows that the advertised host is the server itself.
+  ['another port, unless', 'host names', 'advertised-unreachable'],
   // The leaders are known only after the last Produce, so nothing shows which broker the server is.
   ['the others get nothing', 'host names', 'partition-hot'],
 ];

@@ -76,7 +76,7 @@ for (const file of counted.map((name) => `test/data/${name}.pcap.gz`)) {
       .flatMap(({ request }) => request.topicData)
       .filter((each) => each.name === topic || (topicId && each.topicId === topicId))
       .flatMap(({ partitionData }) => partitionData)
-      .flatMap(({ records }) => records.recordBatches)
+      .flatMap(({ recordBatches }) => recordBatches)
       .flatMap(({ records }) => records);
     const page = await pageOf(['--topic', topic, '--full'], file, 200);
     const keys = new Set(sent.flatMap(({ key }) => (key === null ? [] : JSON.stringify(key))));

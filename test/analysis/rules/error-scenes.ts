@@ -48,7 +48,10 @@ const polling = (node: number, clusterId: string) =>
 const closedAfter = (...sizes: number[]) =>
   connectionFrom(
     'shop',
-    sizes.map((valueBytes, at) => produce(at, { 'orders-0': { records: [batch(1, { valueBytes })] } }, { acks: 0 })),
+    [
+      ordersMetadata(0),
+      ...sizes.map((valueBytes, at) => produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes })] } }, { acks: 0 })),
+    ],
     { closedBy: 'server' },
   );
 const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });

@@ -152,7 +152,7 @@ test('generations stay in order when the earlier JoinGroup is handled later', as
   t.like(rows, [{ generation: 1 }, { generation: 2 }]);
 });
 
-test('the trace suggested for a wrong assignment begins before the subscriptions', async (t) => {
+test('under a filter, the trace suggested for a wrong assignment begins before the subscriptions', async (t) => {
   const connection = connectionOnPort(
     'first',
     0,
@@ -161,7 +161,7 @@ test('the trace suggested for a wrong assignment begins before the subscriptions
     synced(6, 'a', { a: ['audit', 0] }),
     heartbeat(20, 'a'),
   );
-  const finding = (await summary(captureOf(connection)))
+  const finding = (await summary(captureOf(connection), { filter: { group: 'billing' } }))
     .filter((row) => row.type === 'finding')
     .find(({ code }) => code === 'assignment-mismatch');
   const since = finding?.see[finding.see.indexOf('--since') + 1];
