@@ -45,7 +45,8 @@ export function* fetchedOffsets({ origin, request, response }: ReadExchange<'Off
   for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }])
     for (const each of topics)
       for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions)
-        if (group !== undefined && errorCode === 0) yield { origin, group, topic: topicOf(each), partition, offset };
+        if (group !== undefined && errorCode === 0)
+          yield { origin, group, topic: topicOf(each), isId: each.name === undefined, partition, offset };
 }
 
 function accepted({ origin, request, response }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>, member: Member | null): Commit[] {

@@ -6,7 +6,7 @@ import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/q
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { namedResource } from '../../entities/resources.ts';
 import * as say from '../../findings/say.ts';
-import { quotaClientOf, quotasFor } from '../../inference/requests/quota-decisions.ts';
+import { quotaClientOf, quotasFor, userOfQuota } from '../../inference/requests/quota-decisions.ts';
 import { spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { NamedResource } from '../../model/errors.ts';
@@ -43,7 +43,7 @@ export class AccessConcerns {
   limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): Origin | undefined {
     return this.#origins.find((origin) => {
       const { user, clientId } = quotaClientOf(this.#facts.cluster, origin);
-      const client = { user: user ?? entity.find(({ type }) => type === 'user')?.name ?? null, clientId };
+      const client = { user: user ?? userOfQuota({ entity }), clientId };
       return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
     });
   }

@@ -3,6 +3,7 @@ import { describedValueText, meaningOf, SENSITIVE, sourceText, visibleText } fro
 import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { plainName } from '../../../contract/resource-text.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, parentLoggers } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, BROKER_LOGGER, codeName, configSources, GROUP, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -187,7 +188,7 @@ function brokerSection(facts: PageFacts, same: NonEmpty<Part>): Section {
 function resourceNames({ cluster, style }: PageFacts, parts: NonEmpty<Part>, isBrief: boolean): Message {
   const all = parts.map(({ configured }) => configured);
   const { resource, server } = parts[0].configured;
-  const noun = codeName(resourceTypes, resource.type).toLowerCase().replaceAll('_', ' ');
+  const noun = plainName(codeName(resourceTypes, resource.type));
   const kind = resource.type === TOPIC ? 'topic' : resource.type === GROUP ? 'group' : 'resource';
   const nameOf = ({ resource: each }: Configured) =>
     each.type === BROKER && /^\d+$/.test(each.name)

@@ -3,7 +3,7 @@ import type { Details } from '../../model/details/details.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import { topicOf } from '../commits.ts';
+import { fetchedOffsets } from '../commits.ts';
 import { ByPartition, batchesOf } from '../partitions.ts';
 import { resultsOf } from '../produce.ts';
 import type { Reader } from '../reader.ts';
@@ -55,20 +55,14 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
       }
     },
 
-    OffsetFetch({ origin, request, response }) {
-      if (!scope.overlaps(origin.first, null)) return;
-      for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }]) {
-        if (group === undefined || (choice.filter?.options.group !== undefined && !choice.hasResource(GROUP, group))) continue;
-        for (const each of topics) {
-          const topic = topicOf(each);
-          if (!choice.mayNeed(origin.client, topic, each.name === undefined)) continue;
-          for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions) {
-            const event = { origin, topic, partition };
-            if (errorCode !== 0) continue;
-            if (offset >= 0) details.toldOffset(event, 'committed', offset);
-            else details.uncommitted.set(origin.server, `${partition} ${topic} ${group}`, { ...event, group, at: origin.first });
-          }
-        }
+    OffsetFetch(exchange) {
+      if (!scope.overlaps(exchange.origin.first, null)) return;
+      for (const { origin, group, topic, isId, partition, offset } of fetchedOffsets(exchange)) {
+        if (choice.filter?.options.group !== undefined && !choice.hasResource(GROUP, group)) continue;
+        if (!choice.mayNeed(origin.client, topic, isId)) continue;
+        const event = { origin, topic, partition };
+        if (offset >= 0) details.toldOffset(event, 'committed', offset);
+        else details.uncommitted.set(origin.server, `${partition} ${topic} ${group}`, { ...event, group, at: origin.first });
       }
     },
 
