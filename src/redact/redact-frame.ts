@@ -9,6 +9,7 @@ import { redactBatches } from './redact-batches.ts';
 
 const SIZE_BYTES = 4;
 const SIZE_ENTRY = 2 * ENTRY_WORDS;
+const MAX_INT32 = 0x7fffffff;
 
 /**
  * Rewrites a message as if it had been sent with pseudonyms. The result is a new frame with its own offsets and sizes, but every tape entry
@@ -163,9 +164,9 @@ class FrameRewriter {
     this.#tape[index + Word.end] = this.#moved(this.#word(index, Word.end));
   }
 
-  /** Adjusts the size prefix by the total change in length. */
+  /** Adjusts the size prefix by the total change in length. A damaged prefix may be too large to grow. */
   #setSize(bytes: Buffer): void {
-    const size = (this.#decoded.tape[SIZE_ENTRY + Word.aux] as number) + (this.#shifts.at(-1) ?? 0);
+    const size = Math.min((this.#decoded.tape[SIZE_ENTRY + Word.aux] as number) + (this.#shifts.at(-1) ?? 0), MAX_INT32);
     this.#tape[SIZE_ENTRY + Word.aux] = size;
     bytes.writeInt32BE(size, 0);
   }

@@ -77,6 +77,15 @@ for (const plan of plans) {
   });
 }
 
+test('a damaged size prefix at the limit of an int32 stays there when a pseudonym is longer than its name', (t) => {
+  const request = planOf(32, 0, 'request');
+  const frame = Buffer.from(encodeFrame(request, { correlationId: 7, clientId: 'a' }, { resources: [] }));
+  frame.writeInt32BE(2 ** 31 - 1);
+  const redacted = Buffer.from(redactDecoded(decodeFrame(request, frame, 0, frame.length), pseudonyms).bytes);
+  t.true(redacted.length > frame.length);
+  t.is(redacted.readInt32BE(), 2 ** 31 - 1);
+});
+
 const plan = planOf(32, 4, 'response');
 const config = {
   name: 'retention.ms',
