@@ -1,6 +1,12 @@
 import type { Command } from './arguments/command.ts';
 
 /**
+ * The major versions of Node that CI runs (.ci/cache.sh). These flags are internal to V8, so another version may reject them or give them
+ * another effect. There the program runs with V8's defaults.
+ */
+const TESTED_NODES = [20, 22, 24, 26];
+
+/**
  * Objects allocated for an exchange are short-lived, so the young generation need not grow. From Node 24 on it would reach 128 MiB, and on
  * Node 22 dead buffers pile up between its collections (see `client-ids-many` in test/hostile/worst-captures.ts).
  */
@@ -31,8 +37,10 @@ const COMPILER_OF_NODE_20 = [
 
 /** To be called once, before the command runs: Node warns against changing flags later. */
 export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void {
+  const major = Number.parseInt(process.versions.node, 10);
+  if (!TESTED_NODES.includes(major)) return;
   const set = (...flags: string[]) => process.getBuiltinModule('node:v8').setFlagsFromString(flags.join(' '));
-  const isNode20 = process.versions.node.startsWith('20.');
+  const isNode20 = major === 20;
   const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
   if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, ...compiler);
   else if (!isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
