@@ -34,6 +34,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   'findings/one-group-for-two-topics.pcap.gz': 'test/data/findings/one-group-for-two-topics.pcap.gz',
   'findings/restart-waits-for-the-dead.pcap.gz': 'test/data/findings/restart-waits-for-the-dead.pcap.gz',
   'findings/healthy-at-client.pcap.gz': 'test/data/findings/healthy-at-client.pcap.gz',
+  'findings/transaction-outlives-its-timeout.pcap.gz': 'test/data/findings/transaction-outlives-its-timeout.pcap.gz',
   'network/far-at-client.pcap.gz': 'test/data/network/far-at-client.pcap.gz',
   'network/loss-at-client.pcap.gz': 'test/data/network/loss-at-client.pcap.gz',
   'network/reader-stopped-headers.pcap.gz': 'test/data/network/reader-stopped-headers.pcap.gz',

@@ -6,11 +6,14 @@ import { argumentsOf, type CommandLine, type Line, outcomeOf, parseLines } from 
 
 // Records what a release does with command lines: see test/data/released/README.md.
 
-/** Sentences and suggested commands are for people and may change. A finding's id is valid only within one run. */
-function withoutProse(line: Line): Line {
-  if (line['type'] === 'finding') return { ...line, text: null, see: null, id: undefined, causedBy: undefined };
-  return line['type'] === 'step' ? { ...line, text: null } : line;
-}
+/** Sentences, suggested commands and what counts as unusual are for people and may change. A finding's id is valid only within one run. */
+const WITHOUT_PROSE: Readonly<Record<string, Line>> = {
+  finding: { text: null, title: undefined, see: null, id: undefined, causedBy: undefined },
+  step: { text: null },
+  profile: { text: null, lines: null, unusual: null },
+};
+
+const withoutProse = (line: Line): Line => ({ ...line, ...WITHOUT_PROSE[String(line['type'])] });
 
 const [script = 'bin/kafka-dissect.js'] = process.argv.slice(2);
 const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-'));
