@@ -3,13 +3,8 @@
 readonly shared=../shared
 
 # Cases whose pattern rejects a correct answer, each with the reason in a comment. They count as skipped.
-readonly exempt_wanted=()   # as in cluster/steady.pcap.gz
-readonly exempt_next=()
-readonly exempt_cases=()
-readonly exempt_promises=() # as in typed/api-of-broker-log
-readonly exempt_traffic=()  # as in steady.pcap.gz
-readonly exempt_worse=()    # as in steady.some-connections
-readonly exempt_use=()      # the check's whole title, in quotes
+# An entry is the step and the name that its check prints, such as shared-wanted:cluster/steady.pcap.gz
+readonly exempt=()
 
 # Its parts run side by side like steps, the longest first.
 shared_parts=$(echo shared-{promises,pages,use,next,worse,ease,open,terminal,released,wanted,todo,cases,captures,messages,foreign,traffic,answers,library})
@@ -17,14 +12,14 @@ shared_parts=$(echo shared-{promises,pages,use,next,worse,ease,open,terminal,rel
 
 step_shared() { skip "it is optional, and there is no $shared beside the checkout"; }
 step_shared-captures() { warm shared_check captures; }
-step_shared-cases() { exempt "${exempt_cases[@]}" && warm shared_check captures --dir "$shared/cases" --only "$only"; }
-step_shared-wanted() { exempt "${exempt_wanted[@]}" && warm shared_check captures --dir "$shared/wanted" --only "$only"; }
-step_shared-next() { exempt "${exempt_next[@]}" && warm shared_check captures --dir "$shared/next" --only "$only"; }
+step_shared-cases() { warm shared_check captures --dir "$shared/cases"; }
+step_shared-wanted() { warm shared_check captures --dir "$shared/wanted"; }
+step_shared-next() { warm shared_check captures --dir "$shared/next"; }
 step_shared-foreign() { warm shared_check foreign; }
-step_shared-promises() { exempt "${exempt_promises[@]}" && shared_check promises --only "$only"; }
-step_shared-traffic() { exempt "${exempt_traffic[@]}" && warm shared_check traffic --only "$only"; }
-step_shared-worse() { exempt "${exempt_worse[@]}" && warm shared_check worse --only "$only"; }
-step_shared-use() { exempt "${exempt_use[@]}" && warm shared_check use --only "$only"; }
+step_shared-promises() { shared_check promises; }
+step_shared-traffic() { warm shared_check traffic; }
+step_shared-worse() { warm shared_check worse; }
+step_shared-use() { warm shared_check use; }
 step_shared-ease() { shared_check ease; }
 step_shared-open() {
   warm shared_check captures --dir "$shared/open"
@@ -38,19 +33,20 @@ step_shared-terminal() {
   shared_check terminal
   offline counted node "$shared/todo/review/check.mjs"
 }
-step_shared-todo() { warm shared_check captures --dir "$shared/todo" --only '/(configs|incidents|modern|review)/'; }
+step_shared-todo() { warm shared_check captures --dir "$shared/todo"; }
 step_shared-pages() { warm shared_check pages --all; }
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
 
-shared_check() { offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}"; }
-warm() { preload=--import=./.ci/warm-cli.mjs "$@"; }
-
-# exempt NAME..: sets `only` to a regular expression that matches every other case.
-exempt() {
-  local name
-  only=^
-  for name; do
+# shared_check CHECK ARGUMENT..: runs the check on every case that is not exempt in this step.
+shared_check() {
+  local entry name others=
+  for entry in "${exempt[@]}"; do
+    [[ $entry == "$step":* ]] || continue
+    name=${entry#*:}
     skip "$name is exempt"
-    only+="(?!(.*/)?$(sed 's/[^[:alnum:]]/\\&/g' <<< "$name")(\\.(expected|truth)\\.json)?$)"
+    others+="(?!(.*/)?$(sed 's/[^[:alnum:]]/\\&/g' <<< "$name")(\\.(expected|truth)\\.json)?$)"
   done
+  offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}" ${others:+--only "^$others"}
 }
+
+warm() { preload=--import=./.ci/warm-cli.mjs "$@"; }
