@@ -11,9 +11,9 @@ export interface ZippedFile {
   encrypted?: boolean;
   /**
    * Writes the checksum and sizes in a data descriptor after the content, as streaming writers do. `signed` has the descriptor signature,
-   * `bare` omits it, and `large` has the signature and 64-bit sizes.
+   * `bare` omits it, and `large` and `bare large` are the same with 64-bit sizes.
    */
-  descriptor?: 'signed' | 'bare' | 'large';
+  descriptor?: 'signed' | 'bare' | 'large' | 'bare large';
   checksum?: number;
   /** Writes the sizes in a Zip64 extra field. */
   zip64?: boolean;
@@ -28,8 +28,8 @@ export function zipArchive(files: readonly ZippedFile[]): Uint8Array {
     const header = [0x50, 0x4b, 3, 4, 20, 0, flags, 0, method, 0, 0, 0, 0, 0, ...(descriptor === undefined ? sizes(4) : Array(12).fill(0))];
     if (zip64) header.fill(0xff, 18);
     const extra = zip64 ? [0x55, 0x54, 1, 0, 0, 1, 0, 16, 0, ...little(bytes.length, 8), ...little(content.length, 8)] : [1, 2, 3];
-    const signature = descriptor === 'bare' ? [] : [0x50, 0x4b, 7, 8];
-    const behind = descriptor === undefined ? [] : [...signature, ...sizes(descriptor === 'large' ? 8 : 4)];
+    const signature = descriptor?.startsWith('bare') ? [] : [0x50, 0x4b, 7, 8];
+    const behind = descriptor === undefined ? [] : [...signature, ...sizes(descriptor.endsWith('large') ? 8 : 4)];
     return concat(header, little(name.length, 2), little(extra.length, 2), Buffer.from(name), extra, content, behind);
   });
   return concat(...parts, [0x50, 0x4b, 1, 2], new Uint8Array(42), [0x50, 0x4b, 5, 6], new Uint8Array(18));

@@ -1,6 +1,7 @@
 import type { ByteSource } from '../../src/base/platform/byte-source.ts';
 import type { Diagnostic } from '../../src/diagnostics.ts';
 import { readCapture } from '../../src/pipeline/capture/open-capture.ts';
+import { openCaptures } from '../../src/pipeline/capture/open-captures.ts';
 import { type Packet, Step } from '../../src/pipeline/capture/packet.ts';
 import type { CaptureReader } from '../../src/pipeline/capture/record-reader.ts';
 
@@ -58,6 +59,15 @@ export async function readBytes(bytes: Uint8Array, chunkSizes?: readonly number[
   const reader = await readCapture(source, 'test.pcap', { capture: 0, diagnostics: sink, readBytes: windowBytes });
   const packets = await drain(reader);
   return { packets, diagnostics, bytesRead: reader.bytesRead };
+}
+
+/** Reads a whole capture from a file, so that the captures of an archive are merged by time. */
+export async function readFile(path: string): Promise<Omit<ReadResult, 'bytesRead'>> {
+  const diagnostics: Diagnostic[] = [];
+  const reader = await openCaptures([path], { report: (each) => diagnostics.push(each) });
+  const packets = await drain(reader);
+  await reader.close();
+  return { packets, diagnostics };
 }
 
 /** Copies a packet, so that it stays valid after the reader reuses its buffer. */

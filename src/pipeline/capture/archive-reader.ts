@@ -38,8 +38,8 @@ interface SkippedFiles {
 /** The parts of a reason that differ from file to file: quoted content and numbers. They are removed to group the files. */
 const VARIABLE_PARTS = /"[^"]*"|[\da-f]*\d[\da-f]*/g;
 
-/** Skipped without a diagnostic: directories, and the metadata files that macOS adds. */
-const SILENTLY_SKIPPED = /(^|\/)(\._[^/]*|\.DS_Store)?$/;
+/** Directories, and the metadata files that macOS adds. That they are not captures needs no diagnostic. */
+const METADATA_NAME = /\/$|(^|\/)(\._[^/]*|\.DS_Store)$/;
 
 /** Reads the captures in an archive one after the other, in archive order. Packet numbers continue from one capture to the next. */
 export class ArchiveReader implements CaptureReader {
@@ -69,12 +69,7 @@ export class ArchiveReader implements CaptureReader {
   /** Opens the first capture. Throws a {@link CaptureError} if the archive has none; `name` is the archive's name for that error. */
   async open(name: string): Promise<this> {
     await this.#openNext();
-    const [first] = this.#skipped.values();
-    if (this.#reader === null)
-      throw new CaptureError(
-        name,
-        `no file in this archive is a capture that can be read${first === undefined ? '' : `; ${first.diagnostic.message}`}`,
-      );
+    if (this.#reader === null) throw this.#noCaptureError(name);
     this.#reportSkipped();
     return this;
   }
@@ -118,6 +113,17 @@ export class ArchiveReader implements CaptureReader {
     return this.#archive.input.inputBytes;
   }
 
+  /** Gives the reason that most likely hides a capture: damage to the archive, else a file that can't be unpacked, else the first file. */
+  #noCaptureError(name: string): CaptureError {
+    const skipped = [...this.#skipped.values()];
+    const losses = skipped.filter(({ diagnostic: { code } }) => code !== 'record-suspicious' && code !== 'key-log-found');
+    const loss = (losses.find(({ file }) => file === '') ?? losses[0])?.diagnostic;
+    const reason = (loss ?? skipped[0]?.diagnostic)?.message;
+    // The cause tells an enclosing archive that something may be lost.
+    const options = loss && { cause: new SourceError(loss.code, loss.message) };
+    return new CaptureError(name, `no file in this archive is a capture that can be read${reason ? `; ${reason}` : ''}`, options);
+  }
+
   /** Opens the next file that is a capture, if one is left. */
   async #openNext(): Promise<void> {
     await this.#reader?.close();
@@ -138,14 +144,14 @@ export class ArchiveReader implements CaptureReader {
 
   async #tryFile({ name, source, problem }: ArchivedFile): Promise<CaptureReader | null> {
     const index = this.#files++;
-    if (SILENTLY_SKIPPED.test(name)) return null;
+    const isMetadata = METADATA_NAME.test(name);
     // A file that can't be unpacked may be a capture, so it is reported as unreadable.
-    if (problem !== null) return this.#skip(name, problem, 'capture-unreadable');
+    if (problem !== null) return isMetadata ? null : this.#skip(name, problem, 'capture-unreadable');
     const opened = await this.#openFile(source, index).catch(captureError);
     if (!(opened instanceof CaptureError)) return opened;
     if (opened instanceof KeyLogFound) return this.#skip(name, opened.reason, 'key-log-found');
-    if (opened.problem === 'empty') return null;
-    return this.#skip(name, withoutAdvice(opened.reason), opened.cause instanceof SourceError ? opened.cause.code : 'record-suspicious');
+    if (opened.cause instanceof SourceError) return this.#skip(name, opened.reason, opened.cause.code);
+    return isMetadata || opened.problem === 'empty' ? null : this.#skip(name, withoutAdvice(opened.reason), 'record-suspicious');
   }
 
   #skip(name: string, reason: string, code: DiagnosticCode): null {
@@ -167,7 +173,7 @@ export class ArchiveReader implements CaptureReader {
     return { code, message, capture: this.packet.capture };
   }
 
-  /** Only called once a capture has been found. For an archive without any, `open` throws one error with the first reason instead. */
+  /** Only called once a capture has been found. For an archive without any, `open` throws one error instead. */
   #reportSkipped(): void {
     for (const skipped of this.#skipped.values()) {
       const { diagnostic, file, isReported, more } = skipped;

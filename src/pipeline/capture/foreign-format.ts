@@ -9,6 +9,7 @@ export const DESCRIBED_BYTES = 4_096;
 /** Tells a user who gave another kind of file which formats are supported. */
 const ACCEPTED_FORMATS = 'pcap and pcapng captures are read, also compressed with gzip or zstd, and in zip and tar archives';
 
+export const EXTRACTED_BY_7Z = extractedBy('7z x -oDIR FILE');
 const CONVERTED = 'editcap -F pcap IN OUT converts it';
 /** For formats that have no link type, or a proprietary one. */
 const CONVERTED_ETHERNET = 'editcap -F pcap -T ether IN OUT converts it';
@@ -25,19 +26,19 @@ const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: s
   [/^1f9d/, 'a .Z file of compress', unpacked('gzip -dc')],
   [/^4c5a4950/, 'an lzip file', unpacked('lzip -dc')],
   [/^894c5a4f/, 'an lzop file', unpacked('lzop -dc')],
-  [/^4d534346/, 'a Windows cabinet file', unpacked('7z x -so')],
+  [/^4d534346/, 'a Windows cabinet file', EXTRACTED_BY_7Z],
   // A session key packet: encrypted with an RSA key, an elliptic-curve key or a password (RFC 9580, section 5).
   [/^85(?:..){2}03|^84..03|^8c..04/, 'a file encrypted by gpg', unpacked('gpg -d')],
   [/^6167652d656e6372797074696f6e/, 'a file encrypted by age', unpacked('age -d -i KEY')],
   [/^53616c7465645f5f/, 'a file encrypted by openssl; decrypt it first'],
   [/^504b0506/, 'a zip archive without files'],
-  [/^377abcaf/, 'a 7z archive', unpacked('7z x -so')],
-  [/^52617221/, 'a rar archive', unpacked('unrar p -inul')],
+  [/^377abcaf/, 'a 7z archive', EXTRACTED_BY_7Z],
+  [/^52617221/, 'a rar archive', extractedBy('mkdir DIR && unrar x FILE DIR/')],
   [/^736e6f6f70/, 'a snoop capture', CONVERTED],
   [/^474d4255|^52545353/, 'a Network Monitor capture', CONVERTED],
   [/^5452534e494646/, 'a Sniffer capture', CONVERTED],
   [/^58435000/, 'a NetXRay or Sniffer capture', CONVERTED],
-  [/^54520064|^000000010000000007d000/, 'a nettl trace of HP-UX', CONVERTED],
+  [/^54520064|^000000010000000007d000/, 'a nettl trace of HP-UX', CONVERTED_ETHERNET],
   [/^69707472616365/, 'an iptrace capture of AIX', CONVERTED_ETHERNET],
   [/^1c0001a[bc]|^a[bc]01001c/, 'a capture of an IXIA device', CONVERTED],
   [/^7f766572/, 'an OmniPeek capture', CONVERTED],
@@ -76,7 +77,7 @@ export function describeForeign(bytes: Uint8Array): string {
   if (known !== undefined) return `this is ${known[1]}; ${known[2] ?? ACCEPTED_FORMATS}`;
   const text = describeText(bytes);
   if (text !== null) return text;
-  if (isErf(bytes)) return `this is an ERF capture of an Endace card; ${CONVERTED}`;
+  if (isErf(bytes)) return `this is an ERF capture of an Endace card; ${CONVERTED_ETHERNET}`;
   if (isRequest(bytes)) return `this is the raw byte stream of a Kafka client, without the packets; ${WITH_DECODE}`;
   if (bytes.length > 8 && int32(bytes, 0) === bytes.length - 4) return `this begins with its size, as a frame does; ${WITH_DECODE}`;
   return `this is an unknown format (it begins with the bytes ${start.slice(0, 8)}); ${ACCEPTED_FORMATS}; a split one by cat PART.. | kafka-dissect -`;
@@ -88,6 +89,11 @@ export function describeForeign(bytes: Uint8Array): string {
 export function withoutAdvice(description: string): string {
   const advice = [ACCEPTED_FORMATS, WITH_W].map((text) => description.indexOf(`; ${text}`)).find((at) => at >= 0);
   return description.slice(0, advice);
+}
+
+/** Advice for an archive, given a command that extracts it into DIR. A pipe won't do: it would join the captures with the other files. */
+export function extractedBy(command: string): string {
+  return `${command} && kafka-dissect DIR extracts and reads it`;
 }
 
 function unpacked(command: string): string {

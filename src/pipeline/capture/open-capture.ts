@@ -96,7 +96,7 @@ async function recognize(window: SlidingWindow, opening: OpenContext): Promise<C
       : unpack(format, window, opening);
   if (format === null) {
     const before = await findCapture(window);
-    if (before === null && (await (await import('./tar-archive.ts')).isTar(window))) return unpack('tar', window, opening);
+    if (before === null && (await (await import('./tar-header.ts')).isTar(window))) return unpack('tar', window, opening);
     if (before === null) throw await notCapture(window, opening);
     skipLeadingText(window, before, opening);
   }
@@ -121,7 +121,10 @@ async function notCapture(window: SlidingWindow, opening: OpenContext): Promise<
   }
   const around = outer.at(-1);
   const isCompressed = around === 'gzip' || around === 'zstd';
-  return new CaptureError(name, `${isCompressed ? `inside of ${around}: ` : ''}${describeForeign(start)}`, {
+  const description = `${isCompressed ? `inside of ${around}: ` : ''}${describeForeign(start)}`;
+  const { isLaterZipPart, SPLIT_ZIP_PART } = await import('./split-zip.ts');
+  const isZipPart = around === undefined && start.length > 0 && (await isLaterZipPart(window, name));
+  return new CaptureError(name, isZipPart ? SPLIT_ZIP_PART : description, {
     problem: start.length === 0 ? 'empty' : start.length < SNIFF_BYTES ? 'cut-off' : 'unreadable',
   });
 }

@@ -8,7 +8,8 @@ export const SNIFF_BYTES = 4;
 
 const GZIP_MAGIC = 0x1f8b;
 const ZSTD_MAGIC = 0x28b52ffd;
-const ZIP_MAGIC = 0x504b0304;
+/** The first file header, or one of the two markers of a split archive (APPNOTE.TXT, sections 8.5.3 and 8.5.4). */
+const ZIP_MAGICS: readonly number[] = [0x504b0304, 0x504b0708, 0x504b3030];
 /** A skippable zstd frame begins with one of sixteen magic numbers. */
 const SKIPPABLE_MAGIC = 0x502a4d18;
 
@@ -18,6 +19,6 @@ export function sniff(view: DataView, start: number, end: number): ReadFormat | 
   const magic = view.getUint32(start);
   if (magic >>> 16 === GZIP_MAGIC) return 'gzip';
   if (magic === ZSTD_MAGIC || (magic & 0xf0ffffff) === SKIPPABLE_MAGIC) return 'zstd';
-  if (magic === ZIP_MAGIC) return 'zip';
+  if (ZIP_MAGICS.includes(magic)) return 'zip';
   return formatOfMagic(view, start);
 }

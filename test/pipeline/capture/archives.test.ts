@@ -1,13 +1,15 @@
 import { gzipSync } from 'node:zlib';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
+import fc from 'fast-check';
 import { CaptureError } from '../../../src/errors.ts';
 import { MAX_NESTED_FORMATS } from '../../../src/limits.ts';
 import { readCapture } from '../../../src/pipeline/capture/open-capture.ts';
 import { Step } from '../../../src/pipeline/capture/packet.ts';
-import { tarArchive, zipArchive } from '../../helpers/archives.ts';
-import { MemorySource, readBytes } from '../../helpers/capture-bytes.ts';
+import { type TarredFile, tarArchive, zipArchive } from '../../helpers/archives.ts';
+import { MemorySource, type ReadResult, readBytes, readFile } from '../../helpers/capture-bytes.ts';
 import { bigEndian, concat, pcapFile } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
 
 const PACKETS = 100;
 const first = pcapFile(Array.from({ length: PACKETS }, (_, index) => Uint8Array.from({ length: 150 }, (_, at) => (index * at * 7) & 0xff)));
@@ -74,8 +76,11 @@ test('reads a tar archive with a size in binary, and one in front of the header'
 });
 
 const unread = {
-  'an encrypted file': [{ encrypted: true }, 'it is encrypted; unzip -p FILE | kafka-dissect - reads it'],
-  'a file compressed by bzip2': [{ method: 12 }, "it is compressed by zip's method 12; 7z x -so FILE | kafka-dissect - reads it"],
+  'an encrypted file': [{ encrypted: true }, 'it is encrypted; unzip FILE -d DIR && kafka-dissect DIR extracts and reads it'],
+  'a file compressed by bzip2': [
+    { method: 12 },
+    "it is compressed by zip's method 12; 7z x -oDIR FILE && kafka-dissect DIR extracts and reads it",
+  ],
 } as const;
 for (const [what, [fields, reason]] of Object.entries(unread)) {
   test(`names ${what} in a zip archive, and what reads it`, async (t) => {
@@ -91,11 +96,172 @@ for (const [what, [fields, reason]] of Object.entries(unread)) {
   });
 }
 
-test('names the files of which only their ends tell the size', async (t) => {
-  const stream = zipArchive([{ name: 'x.pcap', bytes: first, method: 0, descriptor: 'signed' }]);
-  const error = await t.throwsAsync(readBytes(stream), { instanceOf: CaptureError });
-  t.regex(error?.reason ?? '', /its header has no size; unzip -p FILE \| kafka-dissect - reads it$/);
+const descriptors = ['signed', 'bare', 'large', 'bare large'] as const;
+const last = { name: 'b.pcapng', bytes: second };
+
+test('finds the end of a stored or encrypted file by its data descriptor, whatever the file holds', async (t) => {
+  const streamed = zipArchive([
+    { ...notes, method: 0, descriptor: 'signed' },
+    { name: 'a.pcap', bytes: first, method: 0, descriptor: 'bare' },
+  ]);
+  const contents = fc.constantFrom(
+    { bytes: first, packets: PACKETS },
+    { bytes: streamed, packets: PACKETS },
+    { bytes: pcapFile([streamed]), packets: 1 },
+    { bytes: new Uint8Array(), packets: 0 },
+    { bytes: new Uint8Array(40), packets: 0 },
+  );
+  const entries = fc.tuple(contents, fc.record({ descriptor: fc.constantFrom(...descriptors), encrypted: fc.boolean() }));
+  const chunks = fc.array(fc.integer({ min: 1, max: 3000 }), { maxLength: 4 }).map((sizes) => [...sizes, 500]);
+  for (const [chosen, chunkSizes] of fc.sample(fc.tuple(fc.array(entries, { maxLength: 3 }), chunks), { numRuns: 60, seed: 1 })) {
+    const stored = chosen.map(([{ bytes }, fields]) => ({ name: 'x', bytes, method: 0, ...fields }));
+    const { packets, diagnostics } = await readBytes(zipArchive([...stored, last]), chunkSizes, 4096);
+    t.is(
+      packets.length,
+      chosen.reduce((sum, [content, { encrypted }]) => sum + (encrypted ? 0 : content.packets), 1),
+    );
+    t.deepEqual(
+      diagnostics.filter(({ code, message }) => code !== 'record-suspicious' && !/encrypted|one more/.test(message)),
+      [],
+    );
+  }
 });
+
+test('skips the empty files and directories of a zip archive without a diagnostic', async (t) => {
+  const bytes = new Uint8Array();
+  const empty = [0, 8].flatMap((method) =>
+    descriptors.flatMap((descriptor) => ['logs/', 'logs/empty'].map((name) => ({ name, bytes, method, descriptor }))),
+  );
+  const { packets, diagnostics } = await readBytes(zipArchive([...empty, last, ...empty]));
+  t.deepEqual([packets.length, diagnostics], [1, []]);
+});
+
+const [tar, zip] = [tarArchive([last]), zipArchive([last])];
+const padding = new Uint8Array(9000);
+const concatenated = {
+  'two tar archives': [tar, tar],
+  'two padded tar archives': [tar, padding, tar, padding],
+  'a tar archive with one block of zeros, and another': [tar.subarray(0, -512), tar],
+  'two tar.gz': [gzipSync(tar), gzipSync(tar)],
+  'a tar archive and a tar.gz': [tar, gzipSync(tar)],
+  'a tar archive and a zip archive': [tar, zip],
+  'a tar archive and a capture': [tar, second],
+  'two zip archives': [zip, zip],
+  'two padded zip archives': [zip, padding, zip, padding],
+  'a zip archive and a tar archive': [zip, tar],
+  'a zip archive with a comment, and a capture': [zip.subarray(0, -2), [4, 0, 0x50, 0x4b, 3, 4], second],
+  'two zip archives with the markers of a split one': [Buffer.from('PK00'), zip, [0x50, 0x4b, 7, 8], zip],
+};
+
+/** Reads an archive both from a file and as from a pipe, and asserts the same result. */
+async function readBothWays(t: ExecutionContext, bytes: Uint8Array): Promise<[packets: number, ...diagnostics: string[]]> {
+  const summary = ({ packets, diagnostics }: Omit<ReadResult, 'bytesRead'>): [number, ...string[]] => [
+    packets.length,
+    ...diagnostics.map(({ code, message }) => `${code}: ${message}`),
+  ];
+  const fromFile = summary(await readFile(scratchFile(t, 'archive', bytes)));
+  t.deepEqual(summary(await readBytes(bytes, [1, 7, 700])), fromFile);
+  return fromFile;
+}
+
+for (const [what, parts] of Object.entries(concatenated)) {
+  test(`reads the concatenation of ${what}`, async (t) => {
+    t.deepEqual(await readBothWays(t, concat(...parts)), [2]);
+  });
+}
+
+for (const [format, archive] of Object.entries({ tar, zip })) {
+  test(`reports other bytes after the end of a ${format} archive`, async (t) => {
+    t.deepEqual(await readBothWays(t, concat(archive, Buffer.from('Connection closed.\n'))), [
+      1,
+      `record-suspicious: ignored what follows the end of the ${format} archive: 19 bytes, from its byte ${archive.length}`,
+    ]);
+  });
+}
+
+const wrongChecksum = { name: 'a.pcap', bytes: first, checksum: 1 };
+const CHECKSUM_DIFFERS = 'capture-corrupt: the zip checksum does not match: some of the bytes before it are wrong';
+const longTgz = gzipSync(concat(tar, new Uint8Array(1 << 21)));
+const losses: readonly (readonly [what: string, bytes: Uint8Array, packets: number, diagnostic: string])[] = [
+  ['a wrong checksum of a deflated file', zipArchive([wrongChecksum]), PACKETS, CHECKSUM_DIFFERS],
+  ['a wrong checksum of a stored file', zipArchive([{ ...wrongChecksum, method: 0 }]), PACKETS, CHECKSUM_DIFFERS],
+  ['a wrong checksum in a data descriptor', zipArchive([{ ...wrongChecksum, method: 0, descriptor: 'bare' }]), PACKETS, CHECKSUM_DIFFERS],
+  [
+    'a wrong gzip checksum after the end of a tar archive',
+    concat(longTgz.subarray(0, -8), new Uint8Array(8)),
+    1,
+    CHECKSUM_DIFFERS.replace('zip', 'gzip'),
+  ],
+  [
+    'a second tar archive that is cut short',
+    concat(tar, tar.subarray(0, 512)),
+    1,
+    `capture-truncated: "b.pcapng" in it isn't read: the tar archive is cut short`,
+  ],
+  [
+    'a tar header that was overwritten with zeros',
+    tarArchive([last, notes, last]).fill(0, 1024, 1536),
+    1,
+    'capture-corrupt: the tar archive is damaged at its byte 1024, where a header should be; what follows is lost',
+  ],
+  [
+    'files that only the central directory has',
+    concat(zip.subarray(0, -22), zip.subarray(-68)),
+    1,
+    'capture-truncated: the zip archive lists 2 files, but holds only 1',
+  ],
+  [
+    'an encrypted file in an inner archive',
+    tarArchive([last, { name: 'x.zip', bytes: zipArchive([notes, { ...last, encrypted: true }]) }]),
+    1,
+    `capture-unreadable: "x.zip" in it isn't read: no file in this archive is a capture that can be read; "b.pcapng" in it isn't read: ${unread['an encrypted file'][1]}`,
+  ],
+];
+for (const [what, bytes, ...expected] of losses) {
+  test(`reports ${what}`, async (t) => {
+    t.deepEqual(await readBothWays(t, bytes), expected);
+  });
+}
+
+/** A pax extended header with these records. */
+function pax(records: Record<string, string | number>): TarredFile {
+  const lines = Object.entries(records).map(([key, value]) => ` ${key}=${value}\n`);
+  const withLength = (line: string) => `${line.length + `${line.length + `${line.length}`.length}`.length}${line}`;
+  return { name: 'PaxHeaders/x', type: 'x', bytes: Buffer.from(lines.map(withLength).join('')) };
+}
+
+const nothing = new Uint8Array();
+const unsized = { ...last, size: Buffer.from('0') };
+const unusualEntries: Record<string, readonly TarredFile[]> = {
+  'has an unknown type': [{ ...last, type: 'Z' }],
+  'has no name': [{ ...last, name: '' }],
+  'has the name of a metadata file': [{ ...last, name: '._b' }],
+  'follows a directory and a link that have a size but no content': [
+    ...['5', '1'].map((type) => ({ name: 'x', type, bytes: nothing, size: Buffer.from('10000') })),
+    last,
+  ],
+  'follows a link with content, a directory listing and a global header': [...['1', 'D', 'g'].map((type) => ({ ...notes, type })), last],
+  'has its size after a long binary attribute': [pax({ 'SCHILY.xattr.a': '\0\n9 size=1\n'.repeat(9000), size: second.length }), unsized],
+  'has its size before a long name': [pax({ size: second.length }), { name: '././@LongLink', type: 'L', bytes: Buffer.from('b') }, unsized],
+};
+for (const [what, entries] of Object.entries(unusualEntries)) {
+  test(`reads a capture in a tar archive that ${what}`, async (t) => {
+    t.deepEqual(await readBothWays(t, tarArchive(entries)), [1]);
+  });
+}
+
+const unreadMaps = {
+  'a hole of a terabyte': `0,${second.length},${2 ** 40},0`,
+  'a map of more bytes than are stored': `0,${second.length},4096,1`,
+  'a map that is not made of numbers': `0,${second.length},x,y`,
+};
+for (const [what, map] of Object.entries(unreadMaps)) {
+  test(`reports a sparse file with ${what}, and reads on`, async (t) => {
+    const { packets, diagnostics } = await readBytes(tarArchive([pax({ 'GNU.sparse.map': map }), last, last]), [], 1 << 16);
+    t.is(packets.length, 2);
+    t.regex(diagnostics.find(({ code }) => code === 'capture-unreadable')?.message ?? '', /a sparse file has .* tar -xf FILE/);
+  });
+}
 
 test('refuses an archive without captures, and names what is in it', async (t) => {
   for (const archive of [zipArchive([notes]), tarArchive([notes])]) {
@@ -142,15 +308,6 @@ test('reads on behind a file of a zip archive that is damaged', async (t) => {
   const { packets, diagnostics } = await readBytes(archive);
   t.is(packets.length, 1);
   t.regex(diagnostics[0]?.message ?? '', /^"a.pcap" in it isn't read: the zip stream is damaged/);
-});
-
-test("says that a zipped file's checksum does not match", async (t) => {
-  const { packets, diagnostics } = await readBytes(zipArchive([{ name: 'a.pcap', bytes: first, checksum: 1 }]));
-  t.is(packets.length, PACKETS);
-  t.deepEqual(
-    diagnostics.map(({ message }) => message),
-    ['the zip checksum does not match: some of the bytes before it are wrong'],
-  );
 });
 
 test('opens formats inside of each other up to MAX_NESTED_FORMATS, and no deeper', async (t) => {

@@ -1,11 +1,9 @@
 import { gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
-import type { Diagnostic } from '../../../src/diagnostics.ts';
 import { MAX_MERGED_ARCHIVE_CAPTURES, MAX_OPEN_ARCHIVE_CAPTURES } from '../../../src/limits.ts';
-import { openCaptures } from '../../../src/pipeline/capture/open-captures.ts';
 import { tarArchive, zipArchive } from '../../helpers/archives.ts';
-import { drain, readBytes } from '../../helpers/capture-bytes.ts';
+import { readBytes, readFile } from '../../helpers/capture-bytes.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 
@@ -18,13 +16,7 @@ function capture(times: readonly number[], packetBytes = 20): File {
   };
 }
 
-async function readFile(t: ExecutionContext, bytes: Uint8Array) {
-  const diagnostics: Diagnostic[] = [];
-  const reader = await openCaptures([scratchFile(t, 'archive', bytes)], { report: (each) => diagnostics.push(each) });
-  const packets = await drain(reader);
-  await reader.close();
-  return { packets, diagnostics };
-}
+const readAsFile = (t: ExecutionContext, bytes: Uint8Array) => readFile(scratchFile(t, 'archive', bytes));
 
 /** The rotated files of two hosts; one is larger than several reads. */
 const files = [capture([10, 30]), capture([50, 70], 150_000), capture([90]), capture([20, 40, 60]), capture([80, 100])];
@@ -40,7 +32,7 @@ const packers: Record<string, (files: File[]) => Uint8Array> = {
 for (const [format, pack] of Object.entries(packers)) {
   test(`the captures of a ${format} are merged by time and numbered through, in whatever order they were packed`, async (t) => {
     for (const order of fc.sample(fc.shuffledSubarray(files, { minLength: files.length }), { numRuns: 4, seed: 28 })) {
-      const { packets, diagnostics } = await readFile(t, pack(order));
+      const { packets, diagnostics } = await readAsFile(t, pack(order));
       t.deepEqual(
         packets.map(({ number, seconds }) => [number, seconds]),
         Array.from({ length: 10 }, (_, at) => [at + 1, 10 * (at + 1)]),
@@ -53,7 +45,7 @@ for (const [format, pack] of Object.entries(packers)) {
     const whole = pack([capture([1, 2], 900), { name: 'log', bytes: Buffer.from('no capture') }, capture([3, 4], 900), capture([5], 900)]);
     for (const share of [0.7, 0.8, 0.9, 1]) {
       const bytes = whole.subarray(0, share * whole.length);
-      const [file, pipe] = [await readFile(t, bytes), await readBytes(bytes, [], 4096)];
+      const [file, pipe] = [await readAsFile(t, bytes), await readBytes(bytes, [], 4096)];
       t.deepEqual(file.packets, pipe.packets);
       t.deepEqual(file.diagnostics.map(({ message }) => message).sort(), pipe.diagnostics.map(({ message }) => message).sort());
     }
@@ -66,7 +58,7 @@ test('from a pipe, a warning says how to have them merged', async (t) => {
 });
 
 test('a wrong checksum is reported once, however often its file is skipped', async (t) => {
-  const { diagnostics } = await readFile(
+  const { diagnostics } = await readAsFile(
     t,
     zipArchive([{ ...capture([90]), checksum: 1, descriptor: 'signed' }, capture([50]), capture([10])]),
   );
@@ -82,7 +74,7 @@ const crowds = [
 ] as const;
 for (const [limit, length, times, warning] of crowds) {
   test(`beyond ${limit} all packets are read, with one warning`, async (t) => {
-    const { packets, diagnostics } = await readFile(t, tarArchive(Array.from({ length }, (_, at) => capture(times(at)))));
+    const { packets, diagnostics } = await readAsFile(t, tarArchive(Array.from({ length }, (_, at) => capture(times(at)))));
     t.deepEqual([packets.length, diagnostics.length], [2 * length, 1]);
     t.regex(diagnostics[0]?.message ?? '', warning);
   });
