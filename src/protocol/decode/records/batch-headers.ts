@@ -15,7 +15,7 @@ import { MAGIC } from '../../schema/record-batch.ts';
 import { contentBytes } from '../content.ts';
 import type { Decoded } from '../decoded.ts';
 import { auxAt, NO_ENTRY } from '../walk.ts';
-import { BatchSplit } from './batch-split.ts';
+import { wrappedMessages } from './legacy-wrapper.ts';
 import { unpack } from './unpack.ts';
 
 /** Offsets in a batch header (`DefaultRecordBatch.java`). */
@@ -124,6 +124,8 @@ export class BatchHeaders {
   #next: number;
   #magic = MAGIC;
   #attributes = 0;
+  /** The offset of the first record in a message of format 0 or 1. */
+  #legacyBaseOffset = 0;
   readonly #field: Uint8Array;
   readonly #end: number;
   readonly #isScanned: boolean;
@@ -160,7 +162,7 @@ export class BatchHeaders {
   }
 
   get baseOffset(): number {
-    return this.#int64(0) - (this.#magic === MAGIC ? 0 : this.records - 1);
+    return this.#magic === MAGIC ? this.#int64(0) : this.#legacyBaseOffset;
   }
 
   get lastOffset(): number {
@@ -223,18 +225,23 @@ export class BatchHeaders {
   #countMessage(): boolean {
     const field = this.#field;
     this.#attributes = (field[this.#at + MESSAGE_ATTRIBUTES_OFFSET] as number) & Attribute.codec;
+    const offset = this.#int64(0);
     this.records = 1;
+    this.#legacyBaseOffset = offset;
     if (this.codec === 0) return true;
     const key = this.#at + (this.#magic === 0 ? MESSAGE_TIMESTAMP_OFFSET : MESSAGE_HEADER_BYTES);
     const value = Math.min(this.#next, key + 4 + Math.max(0, int32(field, key)) + 4);
     if (isRedactedAt(field, value, this.#next - 4)) {
       this.records = Math.max(0, int32(field, value + REDACTED_MARK.length));
+      // Redaction keeps only the count, so the offsets are assumed to be consecutive.
+      this.#legacyBaseOffset = Math.max(0, offset - this.records + 1);
       return true;
     }
     const { bytes, error } = unpack(this.codec, Buffer.from(field.buffer, field.byteOffset + value, this.#next - value));
-    const inner = new BatchSplit(bytes, 0, bytes.length);
-    for (this.records = 0; inner.next(); ) this.records++;
-    this.problem ??= error ?? inner.error;
-    return error === null && inner.error === null;
+    const { count, firstOffset, splitError } = wrappedMessages(this.#magic, offset, bytes, 0, bytes.length);
+    this.records = count;
+    this.#legacyBaseOffset = count === 0 ? offset + 1 : Number(firstOffset);
+    this.problem ??= error ?? splitError;
+    return error === null && splitError === null;
   }
 }

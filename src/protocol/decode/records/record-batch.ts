@@ -3,6 +3,7 @@
 // - `records-field.ts` and `batch-split.ts` split a field into batches, and this file reads one batch and its records.
 // - `batch-headers.ts` reads only the headers, for counting; `skipped-batches.ts` finds markers and aborted batches; `resends.ts` finds
 //   retries.
+// - `legacy-wrapper.ts` computes the offsets in compressed messages of formats 0 and 1.
 // - `internal-records.ts` decodes the records that Kafka itself writes; `logged-configs.ts` finds config changes among them.
 // - `record-values.ts` converts batches and records to JSON.
 // - `batch-memo.ts` ensures that a batch which followers and consumers fetch again is checked and decompressed only once.
@@ -12,7 +13,7 @@
 
 import { crc32 } from '../../../base/platform/zlib.ts';
 import { uint32 } from '../../../base/wire/bytes.ts';
-import { BATCH_HEADER_BYTES, isRedactedAt, LOG_OVERHEAD, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
+import { BATCH_HEADER_BYTES, isRedactedAt, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
 import { compressionTypes } from '../../schema/enums.ts';
 import { LEGACY_MAGIC_MAX, legacyMessage, MAGIC, record, recordBatch } from '../../schema/record-batch.ts';
 import { addIntegers, contentBuffer, type Integer, integerAt, varlongAt } from '../content.ts';
@@ -22,6 +23,7 @@ import type { StructValue } from '../values.ts';
 import { auxAt, bodyEntry, memberEntry } from '../walk.ts';
 import type { BatchMemo } from './batch-memo.ts';
 import { BatchSplit } from './batch-split.ts';
+import { wrappedMessages } from './legacy-wrapper.ts';
 import { type Unpacked, unpack } from './unpack.ts';
 import type { UnpackedBytes } from './unpacked-bytes.ts';
 
@@ -194,8 +196,8 @@ export class RecordBatch {
       const packed = contentBuffer(header, this.#member('value'));
       if (isRedactedAt(packed, 0, packed.length)) return;
       const { bytes, start, end } = this.#content(packed, 0, 0, packed.length);
-      // With magic 1, the inner offsets are relative, and the wrapper has the absolute offset of the last inner message (KIP-31).
-      const shift = this.magic === 0 ? 0 : addIntegers(offset, -lastOffset(bytes, start, end));
+      const { shift, offsetError } = wrappedMessages(this.magic, offset, bytes, start, end);
+      this.error ??= offsetError;
       const appendTime = this.isLogAppendTime ? timestamp : null;
       const split = new BatchSplit(bytes, start, end);
       while (split.next()) {
@@ -256,11 +258,4 @@ function sizeProblem(decoded: Decoded, body: number): string | null {
   const stated = auxAt(decoded, length);
   const found = (decoded.tape[body + Word.end] as number) - (decoded.tape[length + Word.end] as number);
   return stated === found ? null : `its fields have ${found} bytes, but its length says ${stated}`;
-}
-
-function lastOffset(bytes: Uint8Array, start: number, end: number): bigint {
-  const split = new BatchSplit(bytes, start, end);
-  let last = start;
-  while (split.next()) last = split.start;
-  return end - start < LOG_OVERHEAD ? 0n : Buffer.from(bytes.buffer, bytes.byteOffset + last, 8).readBigInt64BE();
 }
