@@ -33,6 +33,8 @@ export const diagnosticCodes = {
   'link-type-unsupported': lostWarning,
   /** No packet in any of the captures carries TCP. */
   'tcp-absent': lostWarning,
+  /** The captures have TCP but no Kafka connection, and they have encrypted or unsupported tunnels that may hide one. */
+  'tunnel-unreadable': warning,
   /** A packet's link, IP or TCP header is truncated or inconsistent. */
   'packet-malformed': lostWarning,
   /** An IP datagram whose fragments never became complete, overlap, or were too many to keep. */

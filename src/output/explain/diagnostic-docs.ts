@@ -34,13 +34,18 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Read the message. Write captures with tcpdump -w FILE.',
   },
   'link-type-unsupported': {
-    what: 'Packets of an unsupported link type were skipped.',
+    what: 'Packets of an unsupported link type, or aggregated or fragmented Wi-Fi frames, were skipped.',
     routineWhen: "Kafka's traffic is on another interface of the capture.",
     action: 'Capture on another interface, or convert the file with Wireshark.',
   },
   'tcp-absent': {
     what: 'No packet carries TCP. The message names what they carry, such as an encrypted tunnel.',
     routineWhen: null,
+    action: 'Capture inside the tunnel, for example on the broker.',
+  },
+  'tunnel-unreadable': {
+    what: 'No Kafka was found, but it may be in encrypted Wi-Fi or a tunnel such as WireGuard.',
+    routineWhen: 'Kafka does not use that tunnel.',
     action: 'Capture inside the tunnel, for example on the broker.',
   },
   'packet-malformed': {

@@ -1,11 +1,10 @@
-import { uint16 } from '../../base/wire/bytes.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES, MAX_FRAGMENT_SECONDS, MAX_FRAGMENTED_DATAGRAMS } from '../../limits.ts';
 import { packetDiagnosticFields } from '../capture/packet.ts';
 import { Datagram } from './datagram.ts';
 import { Layer, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
 import type { ParsedSegment } from './parsed-segment.ts';
-import { layerOfUdpPort } from './tunnels.ts';
+import { layerOfUdp, TUNNEL_SIGNATURE_BYTES } from './tunnels.ts';
 
 /** The largest datagram that fragments can make: offset and length are 16 bits (RFC 791, RFC 8200). */
 const maxDatagramBytes = 65_535;
@@ -53,7 +52,7 @@ export class Fragments {
     this.#heldBytes += datagram.heldBytes - heldBefore;
     this.#makeRoom(datagram);
     if (offset === 0 && carriesNoTcp(segment)) this.#ignore(datagram);
-    if (!datagram.complete) return Layer.ignored;
+    if (!datagram.complete || datagram.ignored) return Layer.ignored;
     segment.replace(datagram.bytes, datagram.capturedEnd, datagram.length, datagram.packets);
     return segment.ipVersion === 6 ? layerOfNextHeader(datagram.protocol) : layerOfIpProtocol(datagram.protocol);
   }
@@ -117,10 +116,10 @@ export class Fragments {
   }
 }
 
-/** Whether the first fragment shows UDP to a port that is not a tunnel's. */
+/** Whether the first fragment shows UDP that is not a tunnel. A fragment that is too short to tell may still be one. */
 function carriesNoTcp(segment: ParsedSegment): boolean {
   return (
-    segment.fragmentProtocol === udpProtocol && segment.has(4) && layerOfUdpPort(uint16(segment.bytes, segment.start + 2)) === Layer.ignored
+    segment.fragmentProtocol === udpProtocol && segment.payloadLength >= TUNNEL_SIGNATURE_BYTES && layerOfUdp(segment) === Layer.ignored
   );
 }
 

@@ -3,6 +3,8 @@
  * layer, so headers can nest in any order and the parsers don't depend on each other.
  */
 export const Layer = {
+  /** A form of the link layer that may carry TCP, but can't be read. `ParsedSegment.problem` names it. */
+  unsupported: -1,
   /** Nothing that could carry TCP: UDP, ICMP, ARP… */
   ignored: 0,
   /** A header is truncated or inconsistent. `ParsedSegment.problem` has the details. */
@@ -57,6 +59,8 @@ export const Layer = {
   pflog: 46,
   encapsulated: 47,
   ipnet: 48,
+  wifi: 49,
+  radiotap: 50,
 } as const;
 export type Layer = (typeof Layer)[keyof typeof Layer];
 
@@ -147,5 +151,8 @@ export function layerOfNextHeader(nextHeader: number): Layer {
 }
 
 /** The kind of number that identifies the payload of a packet without TCP. */
-export const PayloadIdKind = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3 } as const;
+export const PayloadIdKind = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3, wifi: 4 } as const;
 export type PayloadIdKind = (typeof PayloadIdKind)[keyof typeof PayloadIdKind];
+
+/** The numbers of `PayloadIdKind.wifi`: why an 802.11 frame yields no packet. */
+export const WifiFrame = { withoutData: 0, encrypted: 1, withoutSnap: 2, damaged: 3 } as const;

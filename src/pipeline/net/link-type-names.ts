@@ -5,17 +5,15 @@ const NAMES: Readonly<Record<number, string>> = {
   7: 'ARCNET',
   8: 'SLIP',
   10: 'FDDI',
-  105: 'Wi-Fi',
   107: 'Frame Relay',
   119: 'Wi-Fi with a Prism header',
   122: 'IP over Fibre Channel',
-  127: 'Wi-Fi with a radiotap header',
   138: 'IP over FireWire',
   143: 'DOCSIS',
   163: 'Wi-Fi with an AVS header',
   187: 'Bluetooth',
   189: 'USB',
-  192: 'PPI',
+  192: 'PPI, usually Wi-Fi',
   195: '802.15.4',
   197: 'ERF',
   201: 'Bluetooth',
@@ -33,7 +31,7 @@ const NAMES: Readonly<Record<number, string>> = {
   271: 'vsock of virtual machines',
 };
 
-/** `105 (Wi-Fi)`, or only the number if its name is unknown. */
+/** `10 (FDDI)`, or only the number if its name is unknown. */
 export function linkTypeText(linkType: number): string {
   const name = linkType >= 147 && linkType <= 162 ? 'for private use' : NAMES[linkType];
   return name === undefined ? `${linkType}` : `${linkType} (${name})`;

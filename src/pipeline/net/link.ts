@@ -21,6 +21,10 @@ export function layerOfLinkType(linkType: number): Layer {
       return Layer.pppoe;
     case 104:
       return Layer.ciscoHdlc;
+    case 105:
+      return Layer.wifi;
+    case 127:
+      return Layer.radiotap;
     case 108:
       return Layer.bsdLoop;
     case 113:

@@ -1,90 +1,131 @@
-import type { DiagnosticSink } from '../../diagnostics.ts';
-import type { Packet } from '../capture/packet.ts';
-import { PayloadIdKind } from './layer.ts';
+import { sumOf } from '../../base/collections.ts';
+import { uint32 } from '../../base/wire/bytes.ts';
+import type { DiagnosticCode, DiagnosticSink } from '../../diagnostics.ts';
+import { PayloadIdKind, WifiFrame } from './layer.ts';
 import type { ParsedSegment } from './parsed-segment.ts';
 
-/** The diagnostic names this many kinds of traffic, the most frequent ones. */
+/** A diagnostic names this many kinds of traffic, the most frequent ones. */
 const NAMED_KINDS = 3;
-/** At most this many kinds are counted separately: a port scan would create one per port. */
+/** At most this many kinds are counted, apart from tunnels: a port scan would create one per port. */
 const MAX_KINDS = 1_000;
 
-/** Protocols that may hide Kafka connections (tunnels, encryption), and background traffic that most captures have. */
-const NAMES: Readonly<Record<string, string>> = {
-  'EtherType 0x0806': 'ARP',
-  'EtherType 0x8863': 'PPPoE discovery',
-  'EtherType 0x888e': '802.1X',
-  'EtherType 0x88cc': 'LLDP',
-  'EtherType 0x88e5': 'MACsec, encrypted',
-  'IP protocol 1': 'ICMP',
-  'IP protocol 2': 'IGMP',
-  'IP protocol 50': 'IPsec ESP, encrypted',
-  'IP protocol 58': 'ICMPv6',
-  'IP protocol 89': 'OSPF',
-  'IP protocol 112': 'VRRP',
-  'IP protocol 115': 'L2TP',
-  'IP protocol 132': 'SCTP',
-  'UDP port 53': 'DNS',
-  'UDP port 443': 'QUIC, encrypted',
-  'UDP port 500': 'IKE of IPsec',
-  'UDP port 1194': 'OpenVPN, encrypted',
-  'UDP port 1701': 'L2TP',
-  'UDP port 4500': 'IPsec, encrypted',
-  'UDP port 6783': 'Weave, encrypted',
-};
+const { unknown, etherType, ipProtocol, udpPort, wifi } = PayloadIdKind;
+/** UDP that is recognised by its content. Its number is the port. */
+const wireGuard = 5;
+const keyOf = (kind: number, number: number) => (kind << 16) | number;
 
+/** Protocols that may hide Kafka connections. */
+const TUNNELS: ReadonlyMap<number, string> = new Map([
+  [keyOf(etherType, 0x88e5), 'MACsec, encrypted'],
+  [keyOf(ipProtocol, 50), 'IPsec ESP, encrypted'],
+  [keyOf(ipProtocol, 115), 'L2TP'],
+  [keyOf(udpPort, 1194), 'OpenVPN, encrypted'],
+  [keyOf(udpPort, 1701), 'L2TP'],
+  [keyOf(udpPort, 4500), 'IPsec, encrypted'],
+  [keyOf(udpPort, 6783), 'Weave, encrypted'],
+  [keyOf(wifi, WifiFrame.encrypted), 'Wi-Fi (802.11), encrypted'],
+  [keyOf(wifi, WifiFrame.withoutSnap), 'Wi-Fi (802.11) data in an unknown format'],
+]);
+
+/** Background traffic that many captures have. */
+const BACKGROUND: ReadonlyMap<number, string> = new Map([
+  [keyOf(unknown, 0), 'an unknown kind'],
+  [keyOf(etherType, 0x0806), 'ARP'],
+  [keyOf(etherType, 0x8863), 'PPPoE discovery'],
+  [keyOf(etherType, 0x888e), '802.1X'],
+  [keyOf(etherType, 0x88cc), 'LLDP'],
+  [keyOf(ipProtocol, 1), 'ICMP'],
+  [keyOf(ipProtocol, 2), 'IGMP'],
+  [keyOf(ipProtocol, 58), 'ICMPv6'],
+  [keyOf(ipProtocol, 89), 'OSPF'],
+  [keyOf(ipProtocol, 112), 'VRRP'],
+  [keyOf(ipProtocol, 132), 'SCTP'],
+  [keyOf(udpPort, 53), 'DNS'],
+  [keyOf(udpPort, 443), 'QUIC, encrypted'],
+  [keyOf(udpPort, 500), 'IKE of IPsec'],
+  [keyOf(wifi, WifiFrame.withoutData), 'Wi-Fi (802.11) without data'],
+  [keyOf(wifi, WifiFrame.damaged), 'Wi-Fi (802.11) with a wrong checksum'],
+]);
+
+/** The packets of one kind, and the position of the first. */
 interface Kind {
-  readonly first: Packet['number'];
+  readonly key: number;
+  readonly capture: number;
+  readonly packet: number;
   packets: number;
 }
 
-/** Reports what the packets are if the captures have no TCP segment at all. If they have one, other traffic is not reported. */
+/** Counts the packets without TCP by what they carry, to explain a capture in which no Kafka traffic is found. */
 export class OtherTraffic {
   readonly #diagnostics: DiagnosticSink;
-  readonly #kinds = new Map<string, Kind>();
+  /** In the order of their first packets. */
+  readonly #kinds = new Map<number, Kind>();
   #packets = 0;
-  #first = { capture: 0, packet: 0 };
 
   constructor(diagnostics: DiagnosticSink) {
     this.#diagnostics = diagnostics;
   }
 
-  /** Counts a packet that carries no TCP. */
   count(segment: ParsedSegment): void {
-    const { capture, number } = segment.packet;
-    if (this.#packets++ === 0) this.#first = { capture, packet: number };
-    const name = nameOf(segment);
-    const kind = this.#kinds.get(name);
+    const { carried, carriedNumber, packet } = segment;
+    const key = keyOf(carried === udpPort && isWireGuard(segment) ? wireGuard : carried, carried === unknown ? 0 : carriedNumber);
+    const kind = this.#kinds.get(key);
+    this.#packets++;
     if (kind !== undefined) kind.packets++;
-    else if (this.#kinds.size < MAX_KINDS) this.#kinds.set(name, { first: number, packets: 1 });
+    else if (this.#kinds.size < MAX_KINDS || isTunnel(key))
+      this.#kinds.set(key, { key, capture: packet.capture, packet: packet.number, packets: 1 });
   }
 
-  /** Reports all that was counted. */
-  end(): void {
-    if (this.#packets === 0) return;
-    const kinds = [...this.#kinds].sort(([, a], [, b]) => b.packets - a.packets);
-    const named = kinds.slice(0, NAMED_KINDS).map(([name, { packets }]) => `${packets} of ${name}`);
-    const others = kinds.length > NAMED_KINDS ? ', and others' : '';
-    const message = `no packet carries TCP, which Kafka needs: ${named.join(', ')}${others}; capture where the traffic isn't tunnelled, such as on the broker itself`;
-    this.#diagnostics.report({ code: 'tcp-absent', message, ...this.#first, count: this.#packets });
+  /** For captures without any TCP. */
+  reportAll(): void {
+    this.#report('tcp-absent', 'no packet carries TCP, which Kafka needs', [...this.#kinds.values()], this.#packets);
+  }
+
+  /** For captures with TCP, but without Kafka. */
+  reportTunnels(): void {
+    const tunnels = [...this.#kinds.values()].filter(({ key }) => isTunnel(key));
+    const count = sumOf(tunnels, ({ packets }) => packets);
+    this.#report('tunnel-unreadable', "no Kafka traffic was found, but it may be in packets that can't be read", tunnels, count);
+  }
+
+  #report(code: DiagnosticCode, problem: string, kinds: readonly Kind[], count: number): void {
+    const [first] = kinds;
+    if (first === undefined) return;
+    const frequent = kinds.toSorted((one, other) => other.packets - one.packets).slice(0, NAMED_KINDS);
+    const named = frequent.map(({ key, packets }) => `${packets} of ${nameOf(key)}`).join(', ');
+    const advice = frequent.every(({ key }) => key >> 16 !== wifi)
+      ? "capture where the traffic isn't tunnelled, such as on the broker itself"
+      : 'capture on the client or the broker itself with tcpdump or dumpcap, not in monitor mode';
+    const message = `${problem}: ${named}${kinds.length > NAMED_KINDS ? ', and others' : ''}; ${advice}`;
+    this.#diagnostics.report({ code, message, capture: first.capture, packet: first.packet, count });
   }
 }
 
-function nameOf({ carried, carriedNumber, bytes, start, end }: ParsedSegment): string {
-  if (carried === PayloadIdKind.unknown) return 'an unknown kind';
-  if (carried === PayloadIdKind.udpPort && isWireGuard(bytes, start + 8, end)) return `WireGuard, encrypted (UDP port ${carriedNumber})`;
-  const number = carried === PayloadIdKind.etherType ? `0x${carriedNumber.toString(16).padStart(4, '0')}` : carriedNumber;
-  const kind = `${['', 'EtherType', 'IP protocol', 'UDP port'][carried]} ${number}`;
-  const name = NAMES[kind];
-  return name === undefined ? kind : `${name} (${kind})`;
+function isTunnel(key: number): boolean {
+  return key >> 16 === wireGuard || TUNNELS.has(key);
 }
+
+function nameOf(key: number): string {
+  const [kind, number] = [key >> 16, key & 0xffff];
+  const name = kind === wireGuard ? 'WireGuard, encrypted' : (TUNNELS.get(key) ?? BACKGROUND.get(key));
+  if (name !== undefined && (kind === unknown || kind === wifi)) return name;
+  const id =
+    kind === etherType
+      ? `EtherType 0x${number.toString(16).padStart(4, '0')}`
+      : `${kind === ipProtocol ? 'IP protocol' : 'UDP port'} ${number}`;
+  return name === undefined ? id : `${name} (${id})`;
+}
+
+/** The sizes of WireGuard's message types 1 to 3. */
+const HANDSHAKE_BYTES: readonly number[] = [148, 92, 64];
 
 /**
- * WireGuard has no fixed port. Its messages have a type from 1 to 4, three zero bytes, and a length that depends on the type
- * (wireguard.com/papers/wireguard.pdf, section 5.4).
+ * WireGuard has no fixed port. Its messages have a type from 1 to 4 and three zero bytes. Data (type 4) has at least 32 bytes; it is
+ * padded to a multiple of 16, but not beyond the MTU (wireguard.com/papers/wireguard.pdf, section 5.4).
  */
-function isWireGuard(bytes: Uint8Array, start: number, end: number): boolean {
-  const type = bytes[start] as number;
-  if (end - start < 4 || bytes[start + 1] !== 0 || bytes[start + 2] !== 0 || bytes[start + 3] !== 0) return false;
-  if (type === 4) return (end - start) % 16 === 0;
-  return end - start === [0, 148, 92, 64][type];
+function isWireGuard(udp: ParsedSegment): boolean {
+  if (!udp.has(12) || (uint32(udp.bytes, udp.start + 8) & 0xffffff) !== 0) return false;
+  const type = udp.bytes[udp.start + 8] as number;
+  const messageBytes = udp.payloadLength - 8;
+  return type === 4 ? messageBytes >= 32 : type > 0 && messageBytes === HANDSHAKE_BYTES[type - 1];
 }

@@ -1,7 +1,8 @@
 // The net stage turns packets into TCP segments, whatever link layer, tags, tunnels and IP fragments surround them.
 //
 // - `packet-decoder.ts` runs one parser per header (`layer.ts`) on a reused `parsed-segment.ts`. `segment.ts` defines the result.
-// - The parsers are in `link.ts`, `pseudo-headers.ts`, `tags.ts`, `tunnels.ts`, `ip.ts`, `tcp-header.ts` and `exported-pdus.ts`.
+// - The parsers are in `link.ts`, `wifi.ts`, `pseudo-headers.ts`, `tags.ts`, `tunnels.ts`, `ip.ts`, `tcp-header.ts` and `exported-pdus.ts`.
+// - `mislabelled.ts` recognises packets whose link type is wrong.
 // - `fragments.ts` and `datagram.ts` reassemble IP fragments.
 // - `header-details.ts` (TTL, TCP options) and `icmp.ts` read what network analysis needs.
 // - `other-traffic.ts` and `unsupported-link-types.ts` report packets that yield no segment.
@@ -17,6 +18,7 @@ import { readPacketTooBig } from './icmp.ts';
 import { authentication, destinationOptions, hopByHop, ip, ipv4, ipv6, ipv6Fragment, routing } from './ip.ts';
 import { Layer, PayloadIdKind } from './layer.ts';
 import * as link from './link.ts';
+import { MislabelledPackets } from './mislabelled.ts';
 import { OtherTraffic } from './other-traffic.ts';
 import { ParsedSegment } from './parsed-segment.ts';
 import * as pseudo from './pseudo-headers.ts';
@@ -25,6 +27,7 @@ import * as tag from './tags.ts';
 import { tcp } from './tcp-header.ts';
 import * as tunnel from './tunnels.ts';
 import { UnsupportedLinkTypes } from './unsupported-link-types.ts';
+import { radiotap, wifi } from './wifi.ts';
 
 const LINKTYPE_ETHERNET = 1;
 const DNS_PORT = 53;
@@ -49,8 +52,9 @@ export class PacketDecoder {
   readonly #fragments: Fragments;
   readonly #unsupported: UnsupportedLinkTypes;
   readonly #exported = new ExportedPdus();
-  /** Null once a TCP segment has been seen. */
-  #others: OtherTraffic | null;
+  readonly #mislabelled = new MislabelledPackets();
+  readonly #others: OtherTraffic;
+  #hasTcp = false;
 
   constructor(sink: SegmentSink, diagnostics: DiagnosticSink, dns: DnsSink | null = null) {
     this.#dns = dns;
@@ -77,34 +81,56 @@ export class PacketDecoder {
     if (layer === Layer.ethernet) layer = link.ethernet(segment);
     if (layer === Layer.ipv4) layer = ipv4(segment);
     if (layer === Layer.tcp) layer = tcp(segment);
-    let headers = 0;
-    let isPendingFragment = false;
-    while (layer > Layer.segment) {
-      if (headers === MAX_HEADERS) layer = segment.malformed(`more than ${MAX_HEADERS} headers inside one another`);
-      else if (layer === Layer.fragment) {
-        layer = this.#fragments.add(segment);
-        isPendingFragment = layer === Layer.ignored;
-      } else if (layer === Layer.exportedPdu) layer = this.#exported.pdu(segment);
-      else layer = parse(layer, segment);
-      headers++;
-    }
+    if (layer > Layer.segment) layer = this.#parseFrom(layer);
+    if (layer !== Layer.segment && layer !== Layer.fragment && packet.linkType === LINKTYPE_ETHERNET) layer = this.#parseAgain(layer);
     if (layer === Layer.segment) {
-      this.#others = null;
+      this.#hasTcp = true;
       this.#sink.segment(segment);
     } else if (layer === Layer.malformed) this.#reportMalformed(packet);
-    else this.#withoutTcp(segment);
-    return isPendingFragment;
+    else if (layer === Layer.unsupported) this.#unsupported.count(packet, segment.problem);
+    else {
+      this.#others.count(segment);
+      if (layer === Layer.ignored) this.#readDnsOrIcmp(segment);
+    }
+    return layer === Layer.fragment;
   }
 
   /** Call after the last packet. Reports incomplete datagrams and the counts of skipped packets. */
   end(): void {
     this.#fragments.end();
     this.#unsupported.end();
-    this.#others?.end();
+    if (!this.#hasTcp) this.#others.reportAll();
   }
 
-  #withoutTcp(segment: ParsedSegment): void {
-    this.#others?.count(segment);
+  /** Call after {@link end} if no connection turned out to be Kafka. Reports the traffic that may hide it. */
+  reportTunnels(): void {
+    if (this.#hasTcp) this.#others.reportTunnels();
+  }
+
+  /** Parses all remaining headers. The result is {@link Layer.fragment} for a fragment that completes no datagram. */
+  #parseFrom(first: Layer): Layer {
+    const segment = this.#segment;
+    let layer = first;
+    for (let headers = 0; layer > Layer.segment; headers++) {
+      if (headers === MAX_HEADERS) return segment.malformed(`more than ${MAX_HEADERS} headers inside one another`);
+      if (layer === Layer.fragment) {
+        layer = this.#fragments.add(segment);
+        if (layer === Layer.ignored) return Layer.fragment;
+      } else layer = layer === Layer.exportedPdu ? this.#exported.pdu(segment) : parse(layer, segment);
+    }
+    return layer;
+  }
+
+  /** Parses a packet again if it only claims to be Ethernet. Otherwise returns `result`, the outcome of parsing it as Ethernet. */
+  #parseAgain(result: Layer): Layer {
+    const segment = this.#segment;
+    const layer = this.#mislabelled.layerOf(segment);
+    if (layer === Layer.ignored) return result;
+    segment.load(segment.packet);
+    return this.#parseFrom(layer);
+  }
+
+  #readDnsOrIcmp(segment: ParsedSegment): void {
     if (segment.carried === PayloadIdKind.udpPort) this.#readDns(segment);
     else if (this.icmp !== null) {
       const report = readPacketTooBig(segment);
@@ -221,6 +247,10 @@ function parse(layer: Layer, segment: ParsedSegment): Layer {
       return pseudo.encapsulated(segment);
     case Layer.ipnet:
       return pseudo.ipnet(segment);
+    case Layer.wifi:
+      return wifi(segment);
+    case Layer.radiotap:
+      return radiotap(segment);
     default:
       throw new Error(`no parser for layer ${layer}`);
   }

@@ -62,11 +62,11 @@ export class ParsedSegment implements Segment {
   fragmentOffset = 0;
   moreFragments = false;
 
-  /** For a packet without TCP: its EtherType, IP protocol or UDP port. */
+  /** For a packet without TCP: its EtherType, IP protocol, UDP port or kind of Wi-Fi frame. */
   carried: PayloadIdKind = PayloadIdKind.unknown;
   carriedNumber = 0;
 
-  /** Why the packet is malformed, after a parser has returned {@link Layer.malformed}. */
+  /** What is wrong, after a parser has returned {@link Layer.malformed} or {@link Layer.unsupported}. */
   problem = '';
   #payloadSum = -1;
 
@@ -143,6 +143,11 @@ export class ParsedSegment implements Segment {
   malformed(problem: string): Layer {
     this.problem = problem;
     return Layer.malformed;
+  }
+
+  unsupported(form: string): Layer {
+    this.problem = form;
+    return Layer.unsupported;
   }
 
   /** The result for a parser whose header is incomplete. */

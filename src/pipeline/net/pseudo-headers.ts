@@ -19,22 +19,32 @@ export function pktap(segment: ParsedSegment): Layer {
   return layerOfLinkType(linkType);
 }
 
-const payloadAttribute = 9;
+/** Attribute types (Linux, `nfnetlink_log.h`), and the mask that removes NLA_F_NESTED and NLA_F_NET_BYTEORDER (`netlink.h`). */
+const Nflog = { packetHeader: 1, payload: 9, typeMask: 0x3fff } as const;
+const AF_INET = 2;
+const AF_INET6 = 10;
 
-/** NFLOG of Linux: four bytes, then attributes in the byte order of the capturing machine, one of them the IP packet. */
+/**
+ * NFLOG of Linux: four bytes that begin with the address family, then attributes in the byte order of the capturing machine. One of them
+ * is the packet without its link header. On a bridge it need not be IP, and another attribute has its EtherType.
+ */
 export function nflog(segment: ParsedSegment): Layer {
   const { view } = segment.buffer;
+  const family = segment.bytes[segment.start];
+  let etherType = 0;
   let headerBytes = 4;
   while (segment.has(headerBytes + 4)) {
     const at = segment.start + headerBytes;
     // Attribute types are small numbers, which reveals the byte order.
-    const little = view.getUint16(at + 2, true) <= view.getUint16(at + 2);
+    const little = (view.getUint16(at + 2, true) & Nflog.typeMask) <= (view.getUint16(at + 2) & Nflog.typeMask);
     const length = view.getUint16(at, little);
+    const type = view.getUint16(at + 2, little) & Nflog.typeMask;
     if (length < 4) return segment.malformed(`NFLOG attribute of ${length} bytes`);
-    if (view.getUint16(at + 2, little) === payloadAttribute) {
+    if (type === Nflog.packetHeader && segment.has(headerBytes + 6)) etherType = view.getUint16(at + 4);
+    if (type === Nflog.payload) {
       segment.skipHeader(headerBytes + 4);
       segment.shortenTo(length - 4);
-      return Layer.ip;
+      return family === AF_INET || family === AF_INET6 || etherType === 0 ? Layer.ip : segment.layerOfEtherType(etherType);
     }
     headerBytes += (length + 3) & ~3;
   }

@@ -5,7 +5,7 @@ import type { ParsedSegment } from './parsed-segment.ts';
 /**
  * The tunnel protocol of a UDP destination port (IANA; Linux used 8472 for VXLAN before it was assigned a port). Other ports are ignored.
  */
-export function layerOfUdpPort(destinationPort: number): Layer {
+function layerOfUdpPort(destinationPort: number): Layer {
   switch (destinationPort) {
     case 4789:
     case 8472:
@@ -28,22 +28,32 @@ export function layerOfUdpPort(destinationPort: number): Layer {
   }
 }
 
+const UDP_HEADER_BYTES = 8;
+/** The headers of UDP, VXLAN and Ethernet: all that {@link layerOfUdp} reads. */
+export const TUNNEL_SIGNATURE_BYTES = 30;
+
+/** The tunnel protocol in the UDP datagram at the front of `segment`, which keeps its header. */
+export function layerOfUdp(segment: ParsedSegment): Layer {
+  if (!segment.has(UDP_HEADER_BYTES)) return Layer.ignored;
+  const port = uint16(segment.bytes, segment.start + 2);
+  return layerOfUdpPort(port) || (isVxlan(segment) ? Layer.vxlan : segment.ignored(PayloadIdKind.udpPort, port));
+}
+
 /** UDP (RFC 768), parsed only to find tunnels. */
 export function udp(segment: ParsedSegment): Layer {
-  if (!segment.has(8)) return Layer.ignored;
-  const port = uint16(segment.bytes, segment.start + 2);
-  const layer = layerOfUdpPort(port) || (isVxlan(segment, segment.start + 8) ? Layer.vxlan : Layer.ignored);
-  if (layer === Layer.ignored) return segment.ignored(PayloadIdKind.udpPort, port);
+  const layer = layerOfUdp(segment);
+  if (layer === Layer.ignored) return layer;
   const length = uint16(segment.bytes, segment.start + 4);
-  if (length >= 8) segment.shortenTo(length);
-  segment.skipHeader(8);
+  if (length >= UDP_HEADER_BYTES) segment.shortenTo(length);
+  segment.skipHeader(UDP_HEADER_BYTES);
   return layer;
 }
 
 /** Detects VXLAN on a non-standard port: by its flags and reserved bytes, and a known EtherType in the frame that follows. */
-function isVxlan(segment: ParsedSegment, at: number): boolean {
+function isVxlan(segment: ParsedSegment): boolean {
   const { bytes } = segment;
-  if (segment.end < at + 22 || uint32(bytes, at) !== 0x08000000 || bytes[at + 7] !== 0) return false;
+  const at = segment.start + UDP_HEADER_BYTES;
+  if (!segment.has(TUNNEL_SIGNATURE_BYTES) || uint32(bytes, at) !== 0x08000000 || bytes[at + 7] !== 0) return false;
   return layerOfEtherType(uint16(bytes, at + 20)) !== Layer.ignored;
 }
 

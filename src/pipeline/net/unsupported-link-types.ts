@@ -5,7 +5,8 @@ import { linkTypeText } from './link-type-names.ts';
 /** Counts the packets of one link type in one capture, except the first. */
 interface Skipped {
   readonly capture: number;
-  readonly linkType: number;
+  /** `link type 147`, or the form of the link layer. */
+  readonly what: string;
   packets: number;
   bytes: number;
 }
@@ -19,19 +20,21 @@ export class UnsupportedLinkTypes {
     this.#diagnostics = diagnostics;
   }
 
-  count(packet: Packet): void {
+  /** `form` names the unsupported form of a link type that is otherwise supported. */
+  count(packet: Packet, form?: string): void {
     const { capture, linkType } = packet;
+    const what = form ?? `link type ${linkType}`;
     const bytes = packet.end - packet.start;
-    const skipped = this.#skipped.get(`${capture} ${linkType}`);
+    const skipped = this.#skipped.get(`${capture} ${what}`);
     if (skipped !== undefined) {
       skipped.packets++;
       skipped.bytes += bytes;
       return;
     }
-    this.#skipped.set(`${capture} ${linkType}`, { capture, linkType, packets: 0, bytes: 0 });
+    this.#skipped.set(`${capture} ${what}`, { capture, what, packets: 0, bytes: 0 });
     this.#diagnostics.report({
       code: 'link-type-unsupported',
-      message: `link type ${linkTypeText(linkType)} is not supported, its packets are skipped`,
+      message: `${form ?? `link type ${linkTypeText(linkType)}`} is not supported, its packets are skipped`,
       ...packetDiagnosticFields(packet),
       fileOffset: packet.fileOffset,
       bytes,
@@ -40,11 +43,11 @@ export class UnsupportedLinkTypes {
 
   /** Reports how many packets followed the first of each link type. */
   end(): void {
-    for (const { capture, linkType, packets, bytes } of this.#skipped.values()) {
+    for (const { capture, what, packets, bytes } of this.#skipped.values()) {
       if (packets === 0) continue;
       this.#diagnostics.report({
         code: 'link-type-unsupported',
-        message: `more packets of link type ${linkType}`,
+        message: `more packets of ${what}`,
         capture,
         bytes,
         count: packets,

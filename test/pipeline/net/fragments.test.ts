@@ -192,6 +192,25 @@ test('fragments inside a tunnel, and of a tunnel, make segments', (t) => {
   t.like(decodePackets(cut(vxlan, 16, 64).map((fragment) => on4(fragment, 7, 17))).segments, [{ payload: text, checksum: 'right' }]);
 });
 
+test('reassembles VXLAN on any port, over IPv4 and IPv6, from fragments of any size in any order', (t) => {
+  const vxlan = udp(concat(hex('08000000 00000700'), ethernet(ipv4(tcp(payload)))), 40_000, 10_800);
+  const fragments = fc.integer({ min: 1, max: 12 }).chain((units) => fc.shuffledSubarray(cut(vxlan, units * 8, 128), { minLength: 3 }));
+  fc.assert(
+    fc.property(fragments, (shuffled) => {
+      for (const frames of [shuffled.map((fragment) => on4(fragment, 7, 17)), shuffled.map((fragment) => on6(fragment, 17))]) {
+        const { segments, diagnostics } = decodePackets(frames);
+        t.deepEqual([segments.map((segment) => segment.payload), diagnostics], [[text], []]);
+      }
+    }),
+    { seed: 1 },
+  );
+});
+
+test('reports a fragmented VXLAN datagram on an unusual port that stays incomplete', (t) => {
+  const vxlan = udp(concat(hex('08000000 00000700'), ethernet(ipv4(tcp(payload)))), 40_000, 10_800);
+  t.like(decodePackets([on4(cut(vxlan, 64)[0] as Fragment, 7, 17)]).diagnostics, [{ code: 'fragments-incomplete' }]);
+});
+
 test('fragments of what carries no TCP are passed over in silence', (t) => {
   const fragments = [...cut(udp(payload, 40_000, 53), 64)].map((fragment) => on4(fragment, 7, 17));
   t.deepEqual(decodePackets([...fragments, on4(cut(payload, 64)[0] as Fragment, 7, 1)]), { segments: [], diagnostics: [] });

@@ -118,7 +118,7 @@ for (const [title, linkType, bytes] of ignored) {
 
 test('names a link type that is not supported once, and counts all its packets', (t) => {
   const packet = (number: number, linkType: number) => packetOf(new Uint8Array(10), { number, linkType });
-  const { segments, diagnostics } = decodePackets([packet(1, 147), packet(2, 147), packet(3, 105), packet(4, 147)]);
+  const { segments, diagnostics } = decodePackets([packet(1, 147), packet(2, 147), packet(3, 10), packet(4, 147)]);
   t.is(segments.length, 0);
   t.like(diagnostics, [
     {
@@ -127,7 +127,7 @@ test('names a link type that is not supported once, and counts all its packets',
       bytes: 10,
       message: 'link type 147 (for private use) is not supported, its packets are skipped',
     },
-    { code: 'link-type-unsupported', packet: 3, bytes: 10, message: 'link type 105 (Wi-Fi) is not supported, its packets are skipped' },
+    { code: 'link-type-unsupported', packet: 3, bytes: 10, message: 'link type 10 (FDDI) is not supported, its packets are skipped' },
     { code: 'link-type-unsupported', count: 2, bytes: 20, message: 'more packets of link type 147' },
   ]);
   t.is(diagnostics.length, 3);

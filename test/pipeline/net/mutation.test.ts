@@ -16,6 +16,9 @@ const seeds: [linkType: number, bytes: Uint8Array][] = [
   [101, ipv4(segment.subarray(0, 24), { more: true, fragmentOffset: 8 })],
   [9, concat(hex('ff03 0021'), ipv4(segment))],
   [50, concat(hex('0f00 0800'), ipv4(segment))],
+  [1, concat(hex('8841'), new Array(22).fill(0), hex('0000 aaaa03 000000 0800'), ipv4(segment))],
+  [127, concat(hex('0000 0900 02000000 10 8802'), new Array(22).fill(0), hex('8000'), ethernet(hex('aaaa03 000000 0800')), ipv4(segment))],
+  [239, concat(hex('07000005 0800 0100 08000300 0400 1480 3700 0900'), ipv4(segment))],
   [276, concat(hex('8100'), new Array(18).fill(0), hex('0001 0800'), ipv4(segment))],
 ];
 

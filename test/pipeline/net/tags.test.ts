@@ -20,6 +20,11 @@ const cases: readonly (readonly [title: string, packet: ReturnType<typeof packet
   ['PKTAP before IP', linked(258, `10000000 01000000 0c000000 00000000`)],
   ['NFLOG of a little-endian machine', linked(239, '02000005 0800 0100 08000300 0500 0a00 41000000 3100 0900')],
   ['NFLOG of a big-endian machine', linked(239, '02000005 0008 0001 08000300 0031 0009')],
+  ['NFLOG with a nested attribute, little-endian', linked(239, '07000005 0800 0100 08000300 0c00 1480 0600 0200 00050000 3100 0900')],
+  ['NFLOG with a nested attribute, big-endian', linked(239, '07000005 0008 0001 08000300 000c 8014 0006 0002 00050000 0031 0009')],
+  ['NFLOG with attributes in network byte order, little-endian', linked(239, '02000005 0800 0240 00000001 0400 14c0 3100 0940')],
+  ['NFLOG with attributes in network byte order, big-endian', linked(239, '02000005 0008 4002 00000001 0004 c014 0031 4009')],
+  ['NFLOG of a bridge with a second VLAN tag', linked(239, '07000005 0800 0100 81000300 3500 0900 0005 0800')],
   ['PFLOG', linked(117, `3d${'00'.repeat(63)}`)],
   ['what IPsec carried', linked(109, '02000000 00000001 00000000')],
   ['Solaris between zones', linked(226, `01020000${'00'.repeat(20)}`)],
@@ -33,6 +38,12 @@ for (const [title, packet] of cases) {
     t.like(segments, [{ source: '10.0.0.1:51234', destination: '10.0.0.2:9092', payload: 'kafka', checksum: 'right' }]);
   });
 }
+
+test('does not take ARP in the NFLOG of a bridge for malformed IP', (t) => {
+  const { diagnostics } = runPackets([linked(239, '07000005 0800 0100 08060300 2000 0900', new Uint8Array(28))]);
+  t.like(diagnostics, [{ code: 'tcp-absent' }]);
+  t.regex(diagnostics[0]?.message ?? '', /1 of ARP/);
+});
 
 test('says what the packets are where none holds TCP', (t) => {
   const over = (port: number, content: Uint8Array) => ethernet(ipv4(udp(content, 40_000, port), { protocol: 17 }));
