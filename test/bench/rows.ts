@@ -37,6 +37,9 @@ const TSHARK_FRACTION = 1 / 20;
 const REAL_COMMANDS = [
   { words: [], busy: 3, chatty: 8 },
   { words: ['summary'], busy: 9, chatty: 24 },
+  { words: ['describe'], busy: 11, chatty: 29 },
+  // One topic in each recording matches. A table includes the counts of keys, for which its records are decompressed.
+  { words: ['describe', '--topic', '*-0', '-f', 'table'], busy: null, chatty: null },
   { words: ['traffic'], busy: 9, chatty: 24 },
   { words: ['--api', 'all', '--resource', 'absent'], busy: null, chatty: null },
   { words: ['--api', 'all', '-f', 'line'], busy: 10, chatty: 25 },
