@@ -15,20 +15,13 @@ import { BROKER } from '../../protocol/schema/enums.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 import { MAX_COLUMNS } from './code-docs.ts';
+import { updateText } from './config-updates.ts';
 import { describeKey } from './key-docs/index.ts';
 
 const INDENT = '  ';
 const LABEL_COLUMNS = 17;
 const MIN_TEXT_COLUMNS = 20;
 
-const updateTexts = {
-  'read-only': 'only with a restart of the broker',
-  'per-broker': 'without a restart, for one broker at a time',
-  'cluster-wide': 'without a restart, for one broker or all',
-  'dynamic-only': 'without a restart; it cannot be set in server.properties',
-};
-/** The restriction on changing min.insync.replicas, from Kafka's `ConfigurationControlManager.validateAlterConfig`. */
-const MIN_ISR_UPDATE = 'with eligible leader replicas (Kafka 4.0 and later) only for all, and that value cannot be deleted';
 const clientNames: Readonly<Record<string, string>> = { producer: 'producers', consumer: 'consumers', admin: 'admin clients' };
 
 /**
@@ -95,8 +88,7 @@ function dependencyTexts(key: ConfigKey): string[] {
 
 function updateTextsOf(key: ConfigKey): string[] {
   if (isClientKey(key)) return ["in the client's own settings; no broker can show or change it"];
-  const texts = overReleases(key, ({ update }) => (update === null ? 'without a restart' : updateTexts[update]));
-  return key.owner === 'broker' && key.name === 'min.insync.replicas' ? texts.with(0, `${texts[0]}; ${MIN_ISR_UPDATE}`) : texts;
+  return overReleases(key, ({ update }) => updateText(key, update));
 }
 
 /** The valid values of a key. If a broker config bounds the key, that narrower bound replaces the one of the key's own validator. */
