@@ -60,7 +60,7 @@ export class Resolution {
   /** Whether a series that has just grown to this many points must widen its buckets. */
   isExceeded(points: number): boolean {
     if (points === FEWEST_POINTS && this.isFinest) this.#shared.series++;
-    return points > FEWEST_POINTS && points > Math.min(MOST_POINTS, MAX_SERIES_POINTS / this.#shared.series);
+    return points > FEWEST_POINTS && (points > MOST_POINTS || points * this.#shared.series > MAX_SERIES_POINTS);
   }
 }
 
