@@ -7,13 +7,13 @@ export const SPLIT_ZIP_PART = 'this is only a part of a split zip archive; cat N
 const MAX_COMMENT_BYTES = 0xffff;
 
 /**
- * Whether a file of no known format is a later part of a split zip archive. Such a part begins with arbitrary bytes. The last one ends with
- * a record that gives its number, and the others can only be told by their names. Consumes the window.
+ * Whether a file of no known format is a later part of a split zip archive. Such a part begins with arbitrary bytes. The last one, NAME.zip,
+ * ends with a record that gives its number, and the others can only be told by their names. Consumes the window of a file named *.zip.
  */
 export async function isLaterZipPart(window: SlidingWindow, name: string): Promise<boolean> {
   if (/\.z\d\d+$/i.test(name)) return true;
   const { inputBytes } = window.source;
-  if (inputBytes === undefined) return false;
+  if (inputBytes === undefined || !/\.zip$/i.test(name)) return false;
   const tailBytes = END_RECORD_BYTES + MAX_COMMENT_BYTES;
   await window.skip(inputBytes - tailBytes - window.offsetOf(window.start));
   await window.require(tailBytes);
