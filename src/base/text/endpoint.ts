@@ -6,6 +6,6 @@ const ENDPOINT = /^(?:\[([^\]]*)\]|([^:]*))(?::(\d+))?$/;
  * address without brackets never has one, although its last group may look like a port.
  */
 export function splitEndpoint(endpoint: string): [host: string, port: string] {
-  const [, inBrackets, plain, port = ''] = ENDPOINT.exec(endpoint) ?? [];
-  return [inBrackets ?? plain ?? endpoint, port];
+  const match = ENDPOINT.exec(endpoint);
+  return match === null ? [endpoint, ''] : [match[1] ?? match[2] ?? '', match[3] ?? ''];
 }

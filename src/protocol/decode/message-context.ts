@@ -169,7 +169,8 @@ export class MessageContext {
 
   /** The records at `index` that Kafka itself wrote. Each is valid until the next is read. */
   *internalRecords(decoded: Decoded, index: number): Generator<{ readonly record: BatchRecord; readonly meaning: RecordMeaning }, void> {
-    const field = this.records(decoded, index);
+    // Most responses from the metadata log are empty.
+    const field = auxAt(decoded, index) === decoded.tape[index + Word.end] ? null : this.records(decoded, index);
     if (field === null) return;
     for (const batch of field.batches()) {
       for (const record of batch.records()) {
