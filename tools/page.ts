@@ -18,15 +18,7 @@ import { withoutManual } from './without-manual.ts';
 // (tools/without-manual.ts).
 
 /** The licence files of the bundled packages, which every copy of the page must include. */
-const BUNDLED = [
-  'preact/LICENSE',
-  'preact-render-to-string/LICENSE',
-  'pako/LICENSE',
-  'dns-packet/LICENSE',
-  '@leichtgewicht/ip-codec/LICENSE',
-  'fzstd/LICENSE',
-  'xxhash-wasm/LICENSE.md',
-];
+const BUNDLED = ['preact/LICENSE', 'preact-render-to-string/LICENSE', 'pako/LICENSE', 'fzstd/LICENSE', 'xxhash-wasm/LICENSE.md'];
 const ZSTD_LEVEL = 19;
 const platform = resolve('src/base/platform');
 

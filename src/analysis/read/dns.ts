@@ -1,12 +1,14 @@
-import { decodeQuestion } from '../../base/platform/dns.ts';
 import { uint16 } from '../../base/wire/bytes.ts';
+import { utf8Text } from '../../base/wire/text.ts';
 import { copyPosition } from '../../pipeline/capture/packet.ts';
 import type { Reader } from './reader.ts';
 
-// RFC 1035, section 4.1.1.
+// RFC 1035, sections 2.3.4, 3.2.2 and 4.1.1.
 const HEADER_BYTES = 12;
 const [FLAGS_OFFSET, ANSWER_COUNT_OFFSET] = [2, 6];
 const [IS_RESPONSE, RCODE] = [0x8000, 0xf];
+const [MAX_LABEL_BYTES, MAX_NAME_BYTES] = [63, 255];
+const TYPE_A = 1;
 const errors: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN', 5: 'REFUSED' };
 
 /** Whether the names that brokers advertise resolve. */
@@ -20,15 +22,24 @@ export const lookups: Reader = {
     if (question === null) return;
     if (error === undefined) model.resolved(host, question.name, copyPosition(at));
     // Some servers fail the AAAA query for a name that has an IPv4 address (RFC 4074).
-    else if (question.type === 'A') model.failed(host, question.name, error, copyPosition(at));
+    else if (question.type === TYPE_A) model.failed(host, question.name, error, copyPosition(at));
   },
 };
 
-function questionOf(message: Uint8Array) {
-  try {
-    return decodeQuestion(message, HEADER_BYTES);
-  } catch {
-    // Truncated by the snapshot length, or not DNS: no evidence either way.
-    return null;
+/**
+ * The first question (RFC 1035, section 4.1.2); null if it is truncated or malformed. Its name is never compressed, because no earlier name
+ * exists that a pointer could refer to.
+ */
+function questionOf(message: Uint8Array): { readonly name: string; readonly type: number } | null {
+  const labels: string[] = [];
+  let at = HEADER_BYTES;
+  for (let length = message[at]; length !== 0; length = message[at]) {
+    if (length === undefined || length > MAX_LABEL_BYTES) return null;
+    const start = at + 1;
+    at = start + length;
+    if (at >= message.length || at - HEADER_BYTES >= MAX_NAME_BYTES) return null;
+    labels.push(utf8Text(message, start, at));
   }
+  // The zero that ends the name is followed by the type and the class, of two bytes each.
+  return at + 5 > message.length ? null : { name: labels.join('.'), type: uint16(message, at + 1) };
 }

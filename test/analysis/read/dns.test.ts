@@ -40,6 +40,7 @@ for (const [title, capture, expected] of [
   ['another name', captured([response('other.example', NXDOMAIN)]), /^$/],
   ['only AAAA fails', captured([response(NAME, NXDOMAIN, AAAA)]), /^$/],
   ['a search domain resolves it', captured([failure, response(`${NAME}.svc.cluster.local`, NOERROR)]), /^$/],
+  ['a response that is cut before its class', captured([failure.subarray(0, -1)]), /^$/],
   ['a name that points to itself', captured([concat(failure.subarray(0, 12), [0xc0, 12, 0, 1, 0, 1])]), /^$/],
 ] as const) {
   test(`an advertised name in DNS: ${title}`, async (t) => {
