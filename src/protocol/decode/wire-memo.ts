@@ -88,7 +88,8 @@ export class WireMemo<Value> {
       this.#cachedBytes = 0;
     }
     this.#cachedBytes += end - start;
-    this.#entries.set(hash, { node, context, wire: Buffer.from(bytes.subarray(start, end)), value, memory });
+    // `node` must not be the first member. V8 would share a hidden class with `Word`, and then recompile every function that reads the tape.
+    this.#entries.set(hash, { wire: Buffer.from(bytes.subarray(start, end)), node, context, value, memory });
   }
 }
 
