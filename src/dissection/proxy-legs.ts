@@ -43,7 +43,10 @@ export class ProxyLegs {
    * connection instead, since only this leg can show why.
    */
   ended(call: Call): void {
-    if ((call.ordinal ?? 0) >= REMEMBERED) return;
+    if ((call.ordinal ?? 0) < REMEMBERED) this.#forget(call);
+  }
+
+  #forget(call: Call): void {
     const isAnswered = call.response !== null;
     // Keep other requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
     if (!isAnswered && call.reason !== 'connection-closed' && call.reason !== 'connection-reset') return;
@@ -86,11 +89,9 @@ export class ProxyLegs {
 
 /** Whether a request on a connection can be a proxy's copy of `other`, whatever their correlation ids. */
 function mayRepeat(connection: KafkaConnection, one: Pick<RequestHead, 'apiKey' | 'bytes' | 'clientId'>, other: InFlight): boolean {
-  if (other.isRenumbered || one.apiKey !== other.apiKey || one.bytes !== other.bytes || !forwards(connection, other.connection))
-    return false;
-  return one.clientId === null || other.clientId === null
-    ? one.clientId === other.clientId
-    : utf8Text(one.clientId) === utf8Text(other.clientId);
+  if (other.isRenumbered || one.apiKey !== other.apiKey || one.bytes !== other.bytes) return false;
+  const hasSameClientId = (one.clientId && utf8Text(one.clientId)) === (other.clientId && utf8Text(other.clientId));
+  return hasSameClientId && forwards(connection, other.connection);
 }
 
 /**
@@ -99,5 +100,6 @@ function mayRepeat(connection: KafkaConnection, one: Pick<RequestHead, 'apiKey' 
  */
 function forwards({ client, proxiedFor }: KafkaConnection, original: KafkaConnection): boolean {
   if (proxiedFor !== undefined) return proxiedFor === original.client;
-  return hostOf(client) === hostOf(original.server) && hostOf(client) !== hostOf(original.client);
+  const host = hostOf(client);
+  return host === hostOf(original.server) && host !== hostOf(original.client);
 }

@@ -8,7 +8,7 @@ export function bytesOverTime(counters: readonly Counter[], span: Scope['span'])
   const [start, end] = [secondsOf(span.start), secondsOf(span.end)];
   if (start === end) return null;
   const partAt = (time: number) => Math.max(0, Math.min(TIME_PARTS, ((time - start) / (end - start)) * TIME_PARTS));
-  const parts: number[] = Array(TIME_PARTS).fill(0);
+  const parts = new Float64Array(TIME_PARTS);
   for (const counter of counters) {
     for (const { time, seconds, bytes } of counter.buckets()) {
       const from = partAt(time);
@@ -17,5 +17,5 @@ export function bytesOverTime(counters: readonly Counter[], span: Scope['span'])
         (parts[part] as number) += (bytes * (Math.min(to, part + 1) - Math.max(from, part))) / (to - from);
     }
   }
-  return parts.map(Math.round);
+  return Array.from(parts, Math.round);
 }
