@@ -35,16 +35,19 @@ export class TimeHistogram {
   /** Null where nothing was recorded. */
   percentiles(): Percentiles | null {
     if (this.#total === 0) return null;
-    let [step, below] = [0, 0];
-    const at = (share: number) => {
-      for (const rank = Math.round(share * this.#total); below < rank; ) {
-        const page = this.#pages[step >> STEP_BITS];
-        if (page === undefined) step += STEPS;
-        else below += page[step++ % STEPS] as number;
-      }
-      return millis(Math.min(startOf(step) - 1, this.#max));
-    };
+    const at = (share: number) => millis(Math.min(startOf(this.#stepAfter(Math.round(share * this.#total))) - 1, this.#max));
     return { p50: at(0.5), p95: at(0.95), p99: at(0.99), max: millis(this.#max) };
+  }
+
+  /** The step that follows the one with the value of this rank. */
+  #stepAfter(rank: number): number {
+    let step = 0;
+    for (let below = 0; below < rank; ) {
+      const page = this.#pages[step >> STEP_BITS];
+      if (page === undefined) step += STEPS;
+      else below += page[step++ % STEPS] as number;
+    }
+    return step;
   }
 }
 

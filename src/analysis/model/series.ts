@@ -101,6 +101,20 @@ export class Counter {
     return buckets;
   }
 
+  /** Adds the bytes to `parts`, which divide the time from `start` to `end` equally. A bucket is spread evenly over the parts that it overlaps. */
+  addBytesTo(parts: Float64Array, start: number, end: number): void {
+    const data = this.#data;
+    const { seconds } = this.#resolution;
+    const { length } = parts;
+    for (let at = 0; at < data.length; at += 3) {
+      const time = data[at] as number;
+      const from = Math.max(0, Math.min(length, ((time - start) / (end - start)) * length));
+      const to = Math.max(0, Math.min(length, ((time + seconds - start) / (end - start)) * length));
+      for (let part = Math.floor(from); part < to; part++)
+        (parts[part] as number) += ((data[at + 2] as number) * (Math.min(to, part + 1) - Math.max(from, part))) / (to - from);
+    }
+  }
+
   /** Whether something was certainly added between two times. */
   hasBucketWithin(from: number, to: number): boolean {
     const data = this.#data;

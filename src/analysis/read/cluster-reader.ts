@@ -108,8 +108,10 @@ export class ClusterReader implements TrafficObserver {
     const origin = session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first);
     const exchange = new ReadExchange(origin, decoded, session);
     // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding takes its time from them.
-    if (response !== null && (apiKey !== PRODUCE || decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS)
-      this.#scope.slowRequests.set(response.first, origin.first).set(origin.last, origin.first);
+    if (response !== null && (apiKey !== PRODUCE || decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS) {
+      this.#scope.slowRequests.set(origin.last, origin.first);
+      if (response.first !== origin.last) this.#scope.slowRequests.set(response.first, origin.first);
+    }
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
     this.#matcher?.countExchange(exchange, isChosen);
