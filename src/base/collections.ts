@@ -19,7 +19,7 @@ export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [item]);
     // `push` makes V8 reserve room for 16 more items, which most groups never use.
-    else if (group.length < 4) groups.set(key, group.concat([item]) as NonEmpty<Item>);
+    else if (group.length < 4) groups.set(key, group.toSpliced(group.length, 0, item) as NonEmpty<Item>);
     else group.push(item);
   }
   return groups;

@@ -160,7 +160,7 @@ export class Counter {
       (data[at - 1] as number) += bytes;
       return false;
     }
-    if (data.length < EXACT_LENGTH) this.#data = data.slice(0, at).concat([start, records, bytes], data.slice(at));
+    if (data.length < EXACT_LENGTH) this.#data = data.toSpliced(at, 0, start, records, bytes);
     else if (at < data.length) data.splice(at, 0, start, records, bytes);
     else data.push(start, records, bytes);
     return true;
@@ -280,7 +280,7 @@ export class Gauge {
       data[length - 1] = value;
       return false;
     }
-    if (length < EXACT_LENGTH) this.#data = data.concat([now, value]);
+    if (length < EXACT_LENGTH) this.#data = data.toSpliced(length, 0, now, value);
     else data.push(now, value);
     return true;
   }
