@@ -104,7 +104,8 @@ export const tcpConnections = derived((cluster): Connection[] =>
 
 function connectionFrom(cluster: Cluster, facts: ConnectionFacts): Connection {
   const known = resolved(cluster, facts);
-  return Object.assign(known, { outcome: outcomeOf(facts), broker: brokerAt(cluster, known.server) });
+  // With the spread last, all connections share one hidden class in V8, which makes the rules faster.
+  return { outcome: outcomeOf(facts), broker: brokerAt(cluster, known.server), ...known };
 }
 
 function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts): Outcome {
