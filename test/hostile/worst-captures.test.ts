@@ -20,7 +20,8 @@ const MAX_SECONDS = 100;
 const usage = new URL('./report-usage.js', import.meta.url);
 
 /** Each capture is written once, and read by this Node and by the executables listed in OTHER_NODES. */
-const nodes = [process.execPath, ...(process.env['OTHER_NODES'] ?? '').split(delimiter).filter(Boolean)];
+const otherNodes = (process.env['OTHER_NODES'] ?? '').split(delimiter).filter(Boolean);
+const allNodes = [process.execPath, ...otherNodes];
 
 interface Run {
   readonly code: number | null;
@@ -45,7 +46,7 @@ async function assertBounded(
   t: ExecutionContext,
   args: readonly string[],
   exitCodes: readonly number[],
-  maxKib = MAX_RESIDENT_KIB,
+  { nodes = allNodes, maxKib = MAX_RESIDENT_KIB } = {},
 ): Promise<void> {
   t.timeout((MAX_SECONDS + 30) * 1000);
   for (const node of nodes) {
@@ -67,15 +68,18 @@ for (const { name, title, write } of worstCaptures) {
   });
 }
 
-for (const { name, title, write } of worstForAnswers) {
+// The commands that keep a model get the same V8 flags, so `summary` shows how each Node copes with a capture. The others run on this Node,
+// and take turns on the other Nodes, so that each command meets each of them.
+for (const [index, { name, title, write }] of worstForAnswers.entries()) {
+  const nodesInTurn = (turn: number) => [process.execPath, ...otherNodes.filter((_, at) => at === (index + turn) % otherNodes.length)];
   linuxTest.serial(`${title}: analysed within ${MAX_RESIDENT_KIB / 1024} MiB`, async (t) => {
     const path = join(scratchFolder(t), name);
     write(path);
     await assertBounded(t, ['summary', '-f', 'ndjson', path], [0]);
-    await assertBounded(t, ['describe', '-f', 'table', path], [0], MAX_DESCRIBE_KIB);
-    await assertBounded(t, ['timeline', '-f', 'ndjson', '--key', '*', path], [0]);
+    await assertBounded(t, ['describe', '-f', 'table', path], [0], { nodes: nodesInTurn(0), maxKib: MAX_DESCRIBE_KIB });
+    await assertBounded(t, ['timeline', '-f', 'ndjson', '--key', '*', path], [0], { nodes: nodesInTurn(1) });
     // There may be nothing to compare, which is a usage error.
-    await assertBounded(t, ['diff', '-f', 'ndjson', path, path], [0, 2]);
+    await assertBounded(t, ['diff', '-f', 'ndjson', path, path], [0, 2], { nodes: nodesInTurn(2) });
   });
 }
 
