@@ -55,7 +55,7 @@ export class TrafficQuery {
   /** As they were at the end of the selected time window. */
   readonly #lags: readonly CommittedOffset[];
   readonly #shareOffsets: readonly ShareOffset[];
-  /** By {@link deliveryKey}. */
+  /** By {@link flowKey}. */
   readonly #deliveries: ReadonlyMap<string, readonly ShareDelivery[]>;
   /** The partition changes after `--until`. */
   readonly #laterChanges: ReadonlyMap<Partition, NonEmpty<PartitionChange>>;
@@ -82,7 +82,7 @@ export class TrafficQuery {
     this.#shareOffsets = shareOffsetsIn(cluster, filteredCounts.offsets.shares).filter(
       ({ topic, group, origin }) => this.#isChosen(topic, group) && tookPart(group, origin.server),
     );
-    this.#deliveries = indexed(shareDeliveriesIn(cluster, filteredCounts.volumes.shares), deliveryKey);
+    this.#deliveries = indexed(shareDeliveriesIn(cluster, filteredCounts.volumes.shares), flowKey);
     const later = cluster.topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
     this.#laterChanges = indexed(later, ({ topic, partition, to }) => topicAt(cluster, topic, to.server).partition(partition));
   }
@@ -151,7 +151,7 @@ export class TrafficQuery {
         recordsRefused: total([flow], 'producer', 'recordsRefused'),
         recordsAborted,
         transactions: committed + aborted === 0 ? null : { committed, aborted },
-        deliveries: flow.shareGroup === null ? null : deliveryMembers(this.#deliveries.get(deliveryKey(flow)) ?? []),
+        deliveries: flow.shareGroup === null ? null : deliveryMembers(this.#deliveries.get(flowKey(flow)) ?? []),
         uncounted,
         errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
         acks,
@@ -320,7 +320,8 @@ function partitionMembers({ topic: { name: topic, id: topicId, clusterId }, inde
   return clusterId === null ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
 }
 
-function deliveryKey({ origin, topic }: Flow | ShareDelivery): string {
+/** The same for a flow, and for its deliveries and the facts of its partitions. */
+export function flowKey({ origin, topic }: Pick<Flow, 'origin' | 'topic'>): string {
   return `${origin.client.serial} ${topic.serial}`;
 }
 

@@ -23,7 +23,7 @@ export interface Sent extends PartitionEvent {
 export type OffsetKind = 'committed' | 'log start' | 'log end' | 'by time' | 'unanswered';
 
 /** The offsets that one client was told for one partition. */
-export interface Told extends PartitionEvent {
+export interface ReportedOffsets extends PartitionEvent {
   /** The first offset of each kind. */
   readonly first: { [Kind in OffsetKind]?: { readonly offset: number; readonly at: PacketPosition } };
   latestLogStart: number | null;
@@ -42,7 +42,7 @@ export interface DiskSize extends PartitionEvent {
 
 export class PartitionDetails extends PerClusterStore {
   readonly sent = this.perCluster<string, Sent>('details of partitions', MAX_PARTITION_DETAILS);
-  readonly told = this.perCluster<string, Told>('details of partitions', MAX_PARTITION_DETAILS);
+  readonly reported = this.perCluster<string, ReportedOffsets>('details of partitions', MAX_PARTITION_DETAILS);
   readonly uncommitted = this.perCluster<string, Uncommitted>('details of partitions', MAX_PARTITION_DETAILS);
   readonly diskSizes = this.map<string, DiskSize>('details of partitions', MAX_PARTITION_DETAILS);
 
@@ -67,9 +67,9 @@ export class PartitionDetails extends PerClusterStore {
   }
 
   toldOffset(event: PartitionEvent, kind: OffsetKind, offset: number): void {
-    const told = this.told.ensure(event.origin.server, keyOf(event), () => ({ ...event, first: {}, latestLogStart: null }));
-    told.first[kind] ??= { offset, at: event.origin.last };
-    if (kind === 'log start') told.latestLogStart = offset;
+    const reported = this.reported.ensure(event.origin.server, keyOf(event), () => ({ ...event, first: {}, latestLogStart: null }));
+    reported.first[kind] ??= { offset, at: event.origin.last };
+    if (kind === 'log start') reported.latestLogStart = offset;
   }
 }
 

@@ -12,6 +12,7 @@ import * as say from '../../findings/say.ts';
 import type { Client } from '../../model/clients.ts';
 import { isSkewed } from '../../model/producers.ts';
 import { factsOf } from '../profiles/client-facts.ts';
+import { flowKey } from '../traffic.ts';
 import type { PageFacts } from './page-facts.ts';
 import { beginningOf, beginningText, lagOf, logEndOf, positionsByClient } from './reader-offsets.ts';
 import { type Column, clientNames, name, range, size, table, topicName } from './table.ts';
@@ -28,11 +29,6 @@ const REFUSED = 1e15;
 const MAX_DATE_MILLIS = 8.64e15;
 
 const unlessZero = (count: number | null | undefined) => count || null;
-
-/** The same for a flow and for the facts of its partitions. */
-function keyOf({ origin, topic }: Pick<Flow, 'origin' | 'topic'>): string {
-  return `${origin.client.serial} ${topic.serial}`;
-}
 
 function nameColumns({ flows, about }: FlowView): (Column<Flow> | false)[] {
   const nameOf = clientNames(flows.map(({ origin }) => origin.client));
@@ -55,14 +51,14 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
   const { cluster, scope } = facts;
   const flows = view.flows.filter(({ role }) => role === 'producer');
   if (flows.length === 0) return { title, note: plain('none seen') };
-  const byFlow = indexed(facts.sent, keyOf);
-  const sentBy = (flow: Flow) => byFlow.get(keyOf(flow)) ?? [];
+  const byFlow = indexed(facts.sent, flowKey);
+  const sentBy = (flow: Flow) => byFlow.get(flowKey(flow)) ?? [];
   const idempotence = ({ origin }: Flow) => {
     const values = cluster.profiles.of(origin.client)?.settings.get('enable.idempotence');
     return values ? plain(values.map((value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
   };
-  const keys = new Set(flows.map(keyOf));
-  const duplicates = duplicatesOf(cluster).filter(({ retry }) => keys.has(keyOf(retry)) && scope.overlaps(retry.origin.first));
+  const keys = new Set(flows.map(flowKey));
+  const duplicates = duplicatesOf(cluster).filter(({ retry }) => keys.has(flowKey(retry)) && scope.overlaps(retry.origin.first));
   return table(
     facts,
     title,
@@ -131,8 +127,8 @@ function writeSentences({ origin }: Flow, sent: PageFacts['sent']): Sentences {
 export function readSection(facts: PageFacts, title: string, view: FlowView): Section {
   const flows = view.flows.filter(({ role }) => role === 'consumer');
   if (flows.length === 0) return { title, note: plain('none seen') };
-  const deliveries = indexed(facts.shareDeliveries, keyOf);
-  const shared = (flow: Flow) => (deliveries.has(keyOf(flow)) ? totalDeliveries(deliveries.get(keyOf(flow)) ?? []) : null);
+  const deliveries = indexed(facts.shareDeliveries, flowKey);
+  const shared = (flow: Flow) => (deliveries.has(flowKey(flow)) ? totalDeliveries(deliveries.get(flowKey(flow)) ?? []) : null);
   const rereadsOf = rereadCounter(facts);
   const isOfTopic = view.about === 'topic';
   return table(
@@ -142,7 +138,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
     [
       ...nameColumns(view),
       view.about !== 'group' && { heading: 'group', of: ({ group }) => group && name('group', group.id) },
-      isOfTopic && { heading: 'began at', of: (flow) => beginningOfFlow(facts, flow, deliveries.get(keyOf(flow)) ?? []) },
+      isOfTopic && { heading: 'began at', of: (flow) => beginningOfFlow(facts, flow, deliveries.get(flowKey(flow)) ?? []) },
       { heading: 'records', of: ({ records }) => records },
       { heading: 'read again', of: (flow) => unlessZero(shared(flow)?.deliveredAgain ?? rereadsOf(flow)) },
       { heading: 'aborted', of: ({ recordsAborted }) => unlessZero(recordsAborted) },

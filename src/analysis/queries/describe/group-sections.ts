@@ -123,7 +123,7 @@ export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Se
       { heading: 'took', of: (rebalance) => say.duration(millisOf(rebalance)), isNumber: true },
       { heading: 'members seen', of: ({ participants }) => participants.length },
       { heading: 'waited for', of: ({ late }) => names(late) },
-      { heading: 'waited in vain for', of: ({ absent }) => names(absent) },
+      { heading: 'did not rejoin', of: ({ absent }) => names(absent) },
       {
         heading: 'session timeout',
         of: ({ absent: [member] }) => (member ? say.duration(member.sessionTimeoutMillis) : null),

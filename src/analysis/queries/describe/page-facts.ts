@@ -12,7 +12,7 @@ import { type Flow, flowsOf, type InPartition, inPartition, logsOf, type Partiti
 import type { Client } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Details } from '../../model/details/details.ts';
-import type { Sent, Told } from '../../model/details/partitions.ts';
+import type { ReportedOffsets, Sent } from '../../model/details/partitions.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import type { Member } from '../../model/members.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -50,7 +50,7 @@ export class PageFacts {
   readonly connections: readonly Connection[];
   readonly usages: readonly ApiUsage[];
   readonly sent: readonly InPartition<Sent>[];
-  readonly told: ReadonlyMap<Partition, readonly InPartition<Told>[]>;
+  readonly reported: ReadonlyMap<Partition, readonly InPartition<ReportedOffsets>[]>;
 
   constructor(options: DescribeOptions, style: PageStyle) {
     const { scope, details } = options;
@@ -68,8 +68,8 @@ export class PageFacts {
     this.connections = tcpConnections(cluster).filter(({ first, ended }) => scope.overlaps(first, ended));
     this.usages = [...details.requests.usages.values()];
     this.sent = Array.from(details.partitions.sent.values(), (each) => inPartition(cluster, each));
-    const told = Array.from(details.partitions.told.values(), (each) => inPartition(cluster, each));
-    this.told = indexed(told, ({ partition }) => partition);
+    const reported = Array.from(details.partitions.reported.values(), (each) => inPartition(cluster, each));
+    this.reported = indexed(reported, ({ partition }) => partition);
   }
 
   /** The end of the time window, or of the capture. */

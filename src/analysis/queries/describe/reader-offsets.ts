@@ -9,7 +9,7 @@ import { isInDoubt } from '../../entities/traffic.ts';
 import { compareTimes, isAfter } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
 import { derived } from '../../model/cluster.ts';
-import type { OffsetKind, Told } from '../../model/details/partitions.ts';
+import type { OffsetKind, ReportedOffsets } from '../../model/details/partitions.ts';
 import type { PageFacts } from './page-facts.ts';
 import { range } from './table.ts';
 
@@ -40,13 +40,14 @@ export function beginningOf(
 ): Beginning | null {
   const acquired = deliveries.flatMap(({ firstOffset }) => firstOffset ?? []);
   if (acquired.length > 0) return { offset: acquired.reduce((one, other) => Math.min(one, other)), reason: null };
-  const told = (facts.told.get(partition.likely) ?? []).filter(({ origin }) => clients.has(origin.client));
+  const reported = (facts.reported.get(partition.likely) ?? []).filter(({ origin }) => clients.has(origin.client));
   const answered = positions.filter(({ origin }) => facts.hasHappened(origin.first));
   const [earliest] = answered.sort((one, other) => compareTimes(one.origin.first, other.origin.first));
-  const first = earliest?.firstOffset ?? told.find((each) => each.first.unanswered)?.first.unanswered?.offset ?? -1;
+  const first = earliest?.firstOffset ?? reported.find((each) => each.first.unanswered)?.first.unanswered?.offset ?? -1;
   if (first < 0) return null;
-  const explains = (known: Told['first'][OffsetKind]) => known?.offset === first && !(earliest && isAfter(known.at, earliest.origin.first));
-  const kind = OFFSET_KINDS.find((each) => told.some((known) => explains(known.first[each])));
+  const explains = (known: ReportedOffsets['first'][OffsetKind]) =>
+    known?.offset === first && !(earliest && isAfter(known.at, earliest.origin.first));
+  const kind = OFFSET_KINDS.find((each) => reported.some((known) => explains(known.first[each])));
   const wasRunning = earliest !== undefined && connectionOf(facts.cluster, earliest.origin)?.attempts === 0;
   return { offset: first, reason: kind ?? (wasRunning ? 'already reading' : null) };
 }

@@ -24,7 +24,7 @@ export function hasTransactions({ flows }: Topic): boolean {
 
 /** The start of the log, from a Fetch response or from ListOffsets. */
 export function logStartOf(facts: PageFacts, partition: Partition): number | null {
-  const listed = (facts.told.get(partition) ?? []).map(({ latestLogStart }) => latestLogStart);
+  const listed = (facts.reported.get(partition) ?? []).map(({ latestLogStart }) => latestLogStart);
   const starts = [...listed, facts.logOf(partition)?.logStartOffset ?? null].filter((start) => start !== null);
   return starts.length === 0 ? null : maxOf(starts, (start) => start);
 }
