@@ -2,7 +2,7 @@
 
 readonly shared=../shared
 
-# Cases whose pattern rejects a correct answer, each with the reason in a comment. They count as skipped.
+# Cases that reject a correct answer, each with the reason in a comment. They count as skipped.
 # An entry is the step and the name that its check prints, such as shared-wanted:cluster/steady.pcap.gz
 readonly exempt=()
 
@@ -34,19 +34,19 @@ step_shared-terminal() {
   offline counted node "$shared/todo/review/check.mjs"
 }
 step_shared-todo() { warm shared_check captures --dir "$shared/todo"; }
-step_shared-pages() { warm shared_check pages --all; }
+step_shared-pages() { quick_start shared_check pages --all; }
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
 
 # shared_check CHECK ARGUMENT..: runs the check on every case that is not exempt in this step.
 shared_check() {
-  local entry name others=
+  local entry name not_exempt=
   for entry in "${exempt[@]}"; do
     [[ $entry == "$step":* ]] || continue
     name=${entry#*:}
     skip "$name is exempt"
-    others+="(?!(.*/)?$(sed 's/[^[:alnum:]]/\\&/g' <<< "$name")(\\.(expected|truth)\\.json)?$)"
+    not_exempt+="(?!(.*/)?$(sed 's/[^[:alnum:]]/\\&/g' <<< "$name")(\\.(expected|truth)\\.json)?$)"
   done
-  offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}" ${others:+--only "^$others"}
+  offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}" ${not_exempt:+--only "^$not_exempt"}
 }
 
 warm() { preload=--import=./.ci/warm-cli.mjs "$@"; }
