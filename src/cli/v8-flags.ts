@@ -11,7 +11,7 @@ const TESTED_NODES = [20, 22, 24, 26];
  * Node 22 dead buffers pile up between its collections (see `client-ids-many` in test/hostile/worst-captures.ts).
  */
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
-/** By default V8 lets the heap grow to four times its live size before it collects. */
+/** By default V8 lets the heap grow to four times its live size before it collects. This allows only 10 % more. */
 const SLOW_HEAP_GROWTH = '--heap-growing-percent=10';
 /** Collecting a small young generation is too quick to benefit from helper threads, which also take memory. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
@@ -35,7 +35,10 @@ const COMPILER_OF_NODE_20 = [
   '--max-bytecode-size-for-early-opt=0',
 ];
 
-/** To be called once, before the command runs: Node warns against changing flags later. */
+/**
+ * To be called once, before the command runs: Node warns against changing flags later. `keepsModel` is true for the analysing commands, such
+ * as `summary`, and `hasApiOption` if `--api` was given.
+ */
 export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void {
   const major = Number.parseInt(process.versions.node, 10);
   if (!TESTED_NODES.includes(major)) return;

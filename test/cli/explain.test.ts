@@ -67,7 +67,7 @@ for (const [name, expected] of [
   ['min.insync.replicas', /for one broker or all; with eligible leader replicas .* only for all/],
   ['ssl.client.auth', /Changes +in server.properties, with a restart of the broker; .* existing listeners ignore it/],
   ['advertised.listeners', /Changes +only with a restart of the broker\n +up to Kafka 3.9: with ZooKeeper without a restart/],
-  ['listener.name.external.ssl.keystore.password', /for one listener\n {2}Opens the file.*Type +password.*one broker at a time/s],
+  ['listener.name.external.ssl.keystore.password', /for one listener\n {2}Opens the file.*Type +password.*each broker separately/s],
 ] as const)
   test(`explain ${name} prints the catalogue's facts`, async (t) => t.regex((await explain([name])).stdout, expected));
 

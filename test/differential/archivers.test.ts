@@ -138,7 +138,7 @@ for (const [programs, script, cause, file = 'FILE'] of advised) {
     const folder = await pack(t, `${script}; rm ${ALL}`);
     const { diagnostics } = await readFile(join(folder, file));
     const message = diagnostics.map((each) => each.message).find((text) => text.includes(cause)) ?? '';
-    const [, command = ''] = /.*; (?:a split one by )?(.*(?:kafka-dissect \S+|\bOUT(?: IN)?))/.exec(message) ?? [];
+    const [, command = ''] = /.*; (?:a split one by |to [a-z ]+, run: )?(.*(?:kafka-dissect \S+|\bOUT(?: IN)?))/.exec(message) ?? [];
     t.not(command, '', JSON.stringify(diagnostics));
     // 7z reads the password from its standard input.
     await run(t, `${SAVE_INPUT}\n{ ${command.replace('PART..', 'PART*')}; } <<< secret`, folder);

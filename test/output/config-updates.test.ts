@@ -10,7 +10,7 @@ const answers: readonly (readonly [what: string, owner: string, text: RegExp, na
   [
     'change only with a listener prefix',
     'broker',
-    /^without a restart, .* only with the prefix listener\.name/,
+    /^without a restart, .* only for one listener, as listener\.name/,
     `ssl.key.password ssl.keystore.certificate.chain ssl.keystore.key ssl.keystore.location ssl.keystore.password ssl.keystore.type
      ssl.truststore.certificates ssl.truststore.location ssl.truststore.password ssl.truststore.type`,
   ],
@@ -29,7 +29,7 @@ const answers: readonly (readonly [what: string, owner: string, text: RegExp, na
   ['only add or remove listeners', 'broker', /only to add or remove a listener/, 'listeners'],
   ['are refused for existing listeners', 'broker', /an existing listener is refused/, 'listener.security.protocol.map'],
   ['KRaft refuses', 'broker', /KRaft mode refuses/, 'advertised.listeners'],
-  ['change for one broker without restriction', 'broker', /^without a restart, for one broker at a time$/, 'cordoned.log.dirs'],
+  ['change for one broker without restriction', 'broker', /^without a restart, set for each broker separately$/, 'cordoned.log.dirs'],
   [
     'can only be halved or doubled',
     'broker',

@@ -11,7 +11,7 @@ const [MAX_LABEL_BYTES, MAX_NAME_BYTES] = [63, 255];
 const TYPE_A = 1;
 const errors: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN', 5: 'REFUSED' };
 
-/** Whether the names that brokers advertise resolve. */
+/** Records which DNS lookups succeed and fail. The rules compare them with the names that brokers advertise. */
 export const lookups: Reader = {
   dnsResponse(message, host, at, { bootstraps: { lookups: model } }) {
     const flags = message.length > HEADER_BYTES ? uint16(message, FLAGS_OFFSET) : 0;

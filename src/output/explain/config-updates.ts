@@ -1,9 +1,9 @@
 // The update mode in Kafka's documentation says only that a broker accepts a dynamic change. Whether the change takes effect is up to
-// the classes that are named below. The restrictions were checked against the source of Kafka 4.3.
+// Kafka's classes, which the comments below name. The restrictions were checked against the source of Kafka 4.3.
 
 import type { ConfigKey, KeyRevision } from '../../protocol/schema/config-keys.ts';
 
-const ONE_BROKER = 'without a restart, for one broker at a time';
+const ONE_BROKER = 'without a restart, set for each broker separately';
 const ONE_OR_ALL = 'without a restart, for one broker or all';
 const IN_PROPERTIES = 'in server.properties, with a restart of the broker; a dynamic change is accepted, but';
 const UNCLEAN_ELECTION_DELAY = 'a partition that already has no leader may wait 5 minutes for the next election';
@@ -20,15 +20,15 @@ type Restrictions = readonly (readonly [names: RegExp, text: string])[];
 /** The first match counts. */
 const BROKER_RESTRICTIONS: Restrictions = [
   // `SslConfigs.RECONFIGURABLE_CONFIGS` and `DynamicBrokerConfig.validateConfigs`
-  [/^ssl\.(keystore|truststore|key)\./, `${ONE_BROKER}, and only with the prefix listener.name.NAME. of one listener`],
+  [/^ssl\.(keystore|truststore|key)\./, `${ONE_BROKER}, and only for one listener, as listener.name.LISTENER.ssl.*`],
   [/^sasl\.mechanism\.inter\.broker\.protocol$/, `${IN_PROPERTIES} the broker's running clients keep the old mechanism`],
-  // `SslChannelBuilder` and `SaslChannelBuilder` reconfigure nothing but the stores above.
+  // `SslChannelBuilder` and `SaslChannelBuilder` reconfigure nothing but the keystores and truststores.
   [/^(ssl|sasl|principal)\./, `${IN_PROPERTIES} existing listeners ignore it: it applies only to listeners that are added later`],
   // `DynamicListenerConfig`
   [
     /^listeners$/,
-    `${ONE_BROKER}, but only to add or remove a listener: a new address for an existing one is ignored, ` +
-      'and in KRaft mode the advertised listeners cannot change',
+    `${ONE_BROKER}, but only to add or remove a listener: a new address for an existing one needs a restart, ` +
+      'and in KRaft mode so does a change of the advertised listeners',
   ],
   [/^listener\.security\.protocol\.map$/, `${ONE_BROKER}, but only for new listeners; a change for an existing listener is refused`],
   [/^advertised\.listeners$/, `with ZooKeeper ${ONE_BROKER}; KRaft mode refuses the change`],
@@ -44,7 +44,7 @@ const BROKER_RESTRICTIONS: Restrictions = [
   ],
   [
     /^unclean\.leader\.election\.enable$/,
-    `without a restart; in KRaft mode set it for all brokers, because the controller ignores other nodes' values; ${UNCLEAN_ELECTION_DELAY}`,
+    `without a restart; in KRaft mode set it for all brokers, because the controller ignores a value set for one broker; ${UNCLEAN_ELECTION_DELAY}`,
   ],
   // `BrokerServer` passes the value to `SharePartitionManager` once.
   [/^remote\.fetch\.max\.wait\.ms$/, `${ONE_OR_ALL}; share groups keep the old value until the broker restarts`],

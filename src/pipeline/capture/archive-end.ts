@@ -5,7 +5,7 @@ import type { SlidingWindow } from './sliding-window.ts';
 import { sniff } from './sniff.ts';
 import { isTar } from './tar-header.ts';
 
-/** Skips the zeros with which an archive is padded to a whole record. */
+/** Skips the zeros with which an archive is padded to its program's block size. */
 export async function skipZeros(input: SlidingWindow): Promise<void> {
   while (await input.require(1)) {
     while (input.start < input.end && input.bytes[input.start] === 0) input.start++;
@@ -27,7 +27,7 @@ export async function* filesAfterEnd(format: 'zip' | 'tar', input: SlidingWindow
   if (input.failure !== null) throw input.failure;
   const bytes = input.bytesRead - start;
   if (bytes === 0) return;
-  const message = `ignored what follows the end of the ${format} archive: ${counted(bytes, 'byte')}, from its byte ${start}`;
+  const message = `ignored what follows the end of the ${format} archive: ${counted(bytes, 'byte')}, starting at offset ${start}`;
   throw new SourceError('record-suspicious', message);
 }
 

@@ -101,7 +101,7 @@ export abstract class DecompressedSource implements ByteSource {
 
   /** Reports that the checksum over the last `bytes` decompressed bytes is wrong. */
   protected warnOfChecksum(bytes: number): void {
-    this.warn('capture-corrupt', `the ${this.format} checksum does not match: some of the bytes before it are wrong`, bytes);
+    this.warn('capture-corrupt', `the ${this.format} checksum does not match: the file is damaged, so some results may be wrong`, bytes);
   }
 
   /** Decompresses until there is output or the input ends. Never rejects, since it also runs in the background with nobody awaiting it. */

@@ -93,7 +93,7 @@ export function withoutAdvice(description: string): string {
 
 /** Advice for an archive, given a command that extracts it into DIR. A pipe won't do: it would join the captures with the other files. */
 export function extractedBy(command: string): string {
-  return `${command} && kafka-dissect DIR extracts and reads it`;
+  return `to extract and read it, run: ${command} && kafka-dissect DIR`;
 }
 
 function unpacked(command: string): string {

@@ -1,8 +1,8 @@
 import type { SlidingWindow } from './sliding-window.ts';
 import { END_RECORD, END_RECORD_BYTES } from './zip-records.ts';
 
-/** The parts are named NAME.z01, NAME.z02 and so on, and the last one NAME.zip. The pattern lists up to 100 of them in that order. */
-export const SPLIT_ZIP_PART = 'this is only a part of a split zip archive; cat NAME.z?? | kafka-dissect - reads all parts';
+/** The parts are named NAME.z01, NAME.z02 and so on, and the last one NAME.zip. The glob NAME.z?? lists up to 100 of them in that order. */
+export const SPLIT_ZIP_PART = 'this is only a part of a split zip archive; to read all parts, run: cat NAME.z?? | kafka-dissect -';
 
 const MAX_COMMENT_BYTES = 0xffff;
 

@@ -12,11 +12,11 @@ const TCP = 6;
 export class MislabelledPackets {
   readonly #whole = new ParsedSegment();
 
-  /** The real first layer of a packet that `failed` has parsed as Ethernet; {@link Layer.ignored} if it seems to be Ethernet. */
-  layerOf(failed: ParsedSegment): Layer {
-    // These are only set after a valid IP header.
-    if (failed.carried === PayloadIdKind.ipProtocol || failed.carried === PayloadIdKind.udpPort) return Layer.ignored;
-    this.#whole.load(failed.packet);
+  /** The real first layer of a packet that yielded nothing as Ethernet; {@link Layer.ignored} if no other layer fits. */
+  layerOf(asEthernet: ParsedSegment): Layer {
+    // An IP protocol or a UDP port was found, so the Ethernet and IP headers were valid.
+    if (asEthernet.carried === PayloadIdKind.ipProtocol || asEthernet.carried === PayloadIdKind.udpPort) return Layer.ignored;
+    this.#whole.load(asEthernet.packet);
     if (isWifiData(this.#whole)) return Layer.wifi;
     return isTcpInIp(this.#whole) ? Layer.ip : Layer.ignored;
   }

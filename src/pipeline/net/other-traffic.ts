@@ -1,4 +1,3 @@
-import { sumOf } from '../../base/collections.ts';
 import { uint32 } from '../../base/wire/bytes.ts';
 import type { DiagnosticCode, DiagnosticSink } from '../../diagnostics.ts';
 import { PayloadIdKind, WifiFrame } from './layer.ts';
@@ -84,11 +83,10 @@ export class OtherTraffic {
   /** For captures with TCP, but without Kafka. */
   reportTunnels(): void {
     const tunnels = [...this.#kinds.values()].filter(({ key }) => isTunnel(key));
-    const count = sumOf(tunnels, ({ packets }) => packets);
-    this.#report('tunnel-unreadable', "no Kafka traffic was found, but it may be in packets that can't be read", tunnels, count);
+    this.#report('tunnel-unreadable', "no Kafka traffic was found, but it may be in packets that can't be read", tunnels);
   }
 
-  #report(code: DiagnosticCode, problem: string, kinds: readonly Kind[], count: number): void {
+  #report(code: DiagnosticCode, problem: string, kinds: readonly Kind[], count?: number): void {
     const [first] = kinds;
     if (first === undefined) return;
     const frequent = kinds.toSorted((one, other) => other.packets - one.packets).slice(0, NAMED_KINDS);
@@ -97,7 +95,7 @@ export class OtherTraffic {
       ? "capture where the traffic isn't tunnelled, such as on the broker itself"
       : 'capture on the client or the broker itself with tcpdump or dumpcap, not in monitor mode';
     const message = `${problem}: ${named}${kinds.length > NAMED_KINDS ? ', and others' : ''}; ${advice}`;
-    this.#diagnostics.report({ code, message, capture: first.capture, packet: first.packet, count });
+    this.#diagnostics.report({ code, message, capture: first.capture, packet: first.packet, ...(count !== undefined && { count }) });
   }
 }
 

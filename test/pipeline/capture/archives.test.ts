@@ -76,10 +76,10 @@ test('reads a tar archive with a size in binary, and one in front of the header'
 });
 
 const unread = {
-  'an encrypted file': [{ encrypted: true }, 'it is encrypted; unzip FILE -d DIR && kafka-dissect DIR extracts and reads it'],
+  'an encrypted file': [{ encrypted: true }, 'it is encrypted; to extract and read it, run: unzip FILE -d DIR && kafka-dissect DIR'],
   'a file compressed by bzip2': [
     { method: 12 },
-    "it is compressed by zip's method 12; 7z x -oDIR FILE && kafka-dissect DIR extracts and reads it",
+    "it is compressed by zip's method 12; to extract and read it, run: 7z x -oDIR FILE && kafka-dissect DIR",
   ],
 } as const;
 for (const [what, [fields, reason]] of Object.entries(unread)) {
@@ -174,13 +174,13 @@ for (const [format, archive] of Object.entries({ tar, zip })) {
   test(`reports other bytes after the end of a ${format} archive`, async (t) => {
     t.deepEqual(await readBothWays(t, concat(archive, Buffer.from('Connection closed.\n'))), [
       1,
-      `record-suspicious: ignored what follows the end of the ${format} archive: 19 bytes, from its byte ${archive.length}`,
+      `record-suspicious: ignored what follows the end of the ${format} archive: 19 bytes, starting at offset ${archive.length}`,
     ]);
   });
 }
 
 const wrongChecksum = { name: 'a.pcap', bytes: first, checksum: 1 };
-const CHECKSUM_DIFFERS = 'capture-corrupt: the zip checksum does not match: some of the bytes before it are wrong';
+const CHECKSUM_DIFFERS = 'capture-corrupt: the zip checksum does not match: the file is damaged, so some results may be wrong';
 const longTgz = gzipSync(concat(tar, new Uint8Array(1 << 21)));
 const losses: readonly (readonly [what: string, bytes: Uint8Array, packets: number, diagnostic: string])[] = [
   ['a wrong checksum of a deflated file', zipArchive([wrongChecksum]), PACKETS, CHECKSUM_DIFFERS],

@@ -130,7 +130,7 @@ test('verifies a frame as the zstd command writes it', async (t) => {
   t.deepEqual(await reader(ZSTD_OF_COMMAND), []);
   const damaged = Buffer.from(ZSTD_OF_COMMAND);
   damaged[damaged.length - 40] = (damaged.at(-40) as number) ^ 1;
-  t.deepEqual(await reader(damaged), ['the zstd checksum does not match: some of the bytes before it are wrong']);
+  t.deepEqual(await reader(damaged), ['the zstd checksum does not match: the file is damaged, so some results may be wrong']);
 });
 
 test('reads a capture compressed twice', async (t) => {

@@ -32,14 +32,14 @@ for (const [title, frame, name] of [
     const message = `no Kafka traffic was found, but it may be in packets that can't be read: 2 of ${name}; capture where the traffic isn't tunnelled, such as on the broker itself`;
     for (const snapshotLength of [65_535, 64])
       t.deepEqual(withoutKafka([over(53, hex('00')), frame, ssh, frame], snapshotLength), [
-        { code: 'tunnel-unreadable', message, capture: 0, packet: 2, count: 2 },
+        { code: 'tunnel-unreadable', message, capture: 0, packet: 2 },
       ]);
   });
 }
 
 test('names a tunnel after a scan of many UDP ports', (t) => {
   const scan = Array.from({ length: 1100 }, (_, index) => over(10_000 + index, hex('00')));
-  t.like(withoutKafka([ssh, ...scan, wireGuard]), [{ code: 'tunnel-unreadable', count: 1 }]);
+  t.like(withoutKafka([ssh, ...scan, wireGuard]), [{ code: 'tunnel-unreadable', packet: 1102 }]);
 });
 
 test('does not suspect DNS or QUIC of hiding Kafka', (t) => {
