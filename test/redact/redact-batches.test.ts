@@ -31,10 +31,11 @@ const kinds = [
   batch(3, { offset: 7, producerId: 5, timestamp: 1000 }),
   batch(1, { valueBytes: 0 }),
   batch(2, { attributes: 3 }),
-  ...([0, 1] as const).flatMap((magic) => [
-    legacyMessage(magic, 4),
-    legacyMessage(magic, 9, [legacyMessage(magic, 0), legacyMessage(magic, 1)]),
-  ]),
+  legacyMessage(0, 4),
+  legacyMessage(1, 4),
+  // The offsets in a compressed message are absolute in format 0, and relative in format 1 (KIP-31).
+  legacyMessage(0, 9, [legacyMessage(0, 8), legacyMessage(0, 9)]),
+  legacyMessage(1, 9, [legacyMessage(1, 0), legacyMessage(1, 1)]),
 ].map(withCrc);
 
 test('batches of every format keep their headers and lose their values, wherever the field is cut', (t) => {
