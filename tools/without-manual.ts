@@ -1,7 +1,7 @@
 import type { Plugin } from 'rolldown';
 import { Visitor } from 'rolldown/utils';
 
-const RULE_TEXTS = new Set(['title', 'what', 'routineWhen']);
+const RULE_TEXTS = new Set(['title', 'what', 'causes', 'routineWhen']);
 /** For each kind of error in error-table.ts, the number of text arguments between its meaning and its config keys. */
 const ERROR_TEXTS = new Map(Object.entries({ success: 1, retriable: 2, failure: 1 }));
 

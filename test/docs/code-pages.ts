@@ -65,8 +65,9 @@ ${body}`;
 }
 
 function table(entries: readonly Entry[]): string {
-  const rows = entries.map(([code, { what, routineWhen, action, more = {} }]) => {
-    const cells = [[what, ...Object.values(more).flat()].join('<br>'), routineWhen ?? 'Never.', action];
+  const rows = entries.map(([code, { what, causes = [], routineWhen, action, more = {} }]) => {
+    const listed = causes.length === 0 ? [] : ['Possible causes:', ...causes.map((cause) => `• ${cause}`)];
+    const cells = [[what, ...listed, ...Object.values(more).flat()].join('<br>'), routineWhen ?? 'Never.', action];
     return `| ${code} | ${cells.map((cell) => cell.replaceAll(/[|*]|(?<=\b_*)_/g, '\\$&')).join(' | ')} |\n`;
   });
   return `| code | what it means | when it is routine | what to do |\n| --- | --- | --- | --- |\n${rows.join('')}`;

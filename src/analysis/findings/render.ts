@@ -1,4 +1,4 @@
-import type { Message } from '../../contract/message.ts';
+import { type Message, message } from '../../contract/message.ts';
 import type { Linked } from './link.ts';
 import { joined } from './say.ts';
 
@@ -12,8 +12,9 @@ export interface Wording {
  * The only place where a finding becomes text. The terminal, NDJSON, the page and `--redact` all show the result, and no code parses it.
  */
 export function render({ finding, cause }: Linked): Wording {
-  const { title, text, doubt, harm } = finding;
-  const sentences = [...text, !harm && cause === null && doubt].map((words) => words && sentence(words));
+  const { title, text, probableCause, doubt, harm } = finding;
+  const unexplained = cause === null ? [probableCause && message`probably ${probableCause}`, !harm && doubt] : [];
+  const sentences = [...text, ...unexplained].map((words) => words && sentence(words));
   return { title: capitalized(title), text: joined(' ', ...sentences) };
 }
 

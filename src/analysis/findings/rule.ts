@@ -30,7 +30,14 @@ import type { Harm } from './harm.ts';
 export interface Rule {
   readonly code: FindingCode;
   /** For `explain CODE` and the manual. The title uses Kafka's terms, and the other members are whole sentences. */
-  readonly docs: { readonly title: string; readonly what: string; readonly routineWhen: string; readonly action: string };
+  readonly docs: {
+    readonly title: string;
+    readonly what: string;
+    /** What can cause it, the most common first. A finding itself names only a cause that its capture supports. */
+    readonly causes?: readonly string[];
+    readonly routineWhen: string;
+    readonly action: string;
+  };
   /** Codes of the findings that can explain this one, the best explanation first. */
   readonly causedBy?: readonly FindingCode[];
   find(cluster: Cluster): Iterable<Finding>;
@@ -70,8 +77,13 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   readonly clusterId?: string;
   /** What was observed, in about a dozen words. */
   readonly title: Message;
-  /** The facts first, then the cause, worded only as firmly as the evidence allows. */
+  /** The facts, and a cause only if the capture proves it. */
   readonly text: Sentences;
+  /**
+   * The one cause that the rule suspects, after checking that the capture doesn't contradict it. It is a clause that follows the word
+   * "Probably", and it is left out if another finding explains this one.
+   */
+  readonly probableCause?: Message | false | null | undefined;
   /** A sentence on why the capture can't show whether this is a problem. It is left out if the finding has harm or a cause. */
   readonly doubt?: Message | null;
   /** Advice that replaces `docs.action`, where that doesn't fit this finding. */

@@ -13,6 +13,7 @@ export const MAX_COLUMNS = 100;
 /** What `explain` and the manual say about a finding, a diagnostic or a Kafka error, in whole sentences. */
 export interface CodeDocs {
   readonly what: string;
+  readonly causes?: readonly string[];
   /** When it is harmless; null if it never is. */
   readonly routineWhen: string | null;
   readonly action: string;
@@ -24,6 +25,7 @@ export interface CodeDocs {
 export function codePage(title: string, docs: CodeDocs, width: number | null, theme: Theme): string {
   const sections = {
     'What it means': [docs.what],
+    'Possible causes': docs.causes ?? [],
     'When it is routine': [docs.routineWhen ?? 'Never.'],
     'What to do': [docs.action],
     ...docs.more,
