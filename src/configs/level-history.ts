@@ -135,17 +135,22 @@ export class LevelHistory {
     const id = report.isOfController ? '' : this.#servers.of(report.server).id;
     const { report: before = null, applied = 0 } = this.#views.get(id) ?? {};
     if (latest !== undefined && applied < this.#changes.length && isUndecidable(report, latest) && !this.#isCorroborated(report, latest)) {
-      this.#undecided = report;
-      this.#beginDoubt(report.at);
+      this.#leaveUndecided(report, report.at);
       return true;
     }
     const reached = this.#explain(report, before, applied);
     const isPartial = before !== null && report.state.value === null && report.state.isSet && matches(before.state, report.state);
     this.#views.set(id, { report: isPartial ? { ...report, state: before.state } : report, applied: reached });
     // A broker that contradicts a request so soon may yet apply it.
-    if (latest?.contradictedAt === report.at && elapsed(latest.notAfter, report.at) <= MAX_LAG_MILLIS) this.#beginDoubt(latest.at);
+    const isEarlyContradiction = latest?.contradictedAt === report.at && elapsed(latest.notAfter, report.at) <= MAX_LAG_MILLIS;
+    if (isEarlyContradiction && !this.#isCorroborated(report, latest)) this.#leaveUndecided(report, latest.at);
     else if (matches(this.state, report.state)) this.#noteAgreement(report);
     return true;
+  }
+
+  #leaveUndecided(report: Report, since: PacketPosition): void {
+    this.#undecided = report;
+    this.#beginDoubt(since);
   }
 
   /** Whether another broker has reported the same state since a change. Two brokers hardly lag that far behind at once. */
@@ -185,7 +190,13 @@ export class LevelHistory {
     if (shown >= 0 && shown === changes.length - 1) return reached;
     const isBehind = latest !== undefined && applied < changes.length;
     if (isBehind && (shown >= 0 || isRepeat || this.#isStale(report, latest, isSettled))) {
-      if (isSettled && latest.by !== null && !latest.evidence.includes('described') && !report.isInferred) this.#contradict(latest, report);
+      const isUnseen = latest.by !== null && !latest.evidence.includes('described');
+      // No broker lags this long. Another resource's response proves the level's state, but not that the request had no effect.
+      if (isUnseen && report.isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS && !matches(this.state, state)) {
+        this.#add(this.state, latest.notAfter, report, 'described', null);
+        return changes.length;
+      }
+      if (isUnseen && isSettled && !report.isInferred) this.#contradict(latest, report);
       // Either this broker is stuck, or a request outside the capture restored the old state.
       else if (isSettled && !matches(this.state, state)) this.#beginDoubt(current?.at ?? at);
       return reached;
@@ -227,6 +238,11 @@ export class LevelHistory {
     const isKnown = oldest.from.value !== null || oldest.from.isSet === false;
     if (!matches(oldest.from, state) || oldest.op === 'CREATE' || (isSettled && !isKnown)) return false;
     oldest.from = completed(oldest.from, state);
+    // The result of APPEND and SUBTRACT follows from the old state.
+    if (oldest === latest && latest.edit !== null && this.#current?.state === latest.to) {
+      latest.to = completed(latest.to, afterEdit(this.#resource, latest.edit, latest.from));
+      this.#current = { ...this.#current, state: latest.to };
+    }
     return true;
   }
 

@@ -32,7 +32,9 @@ export function stepsBetween(resource: Resource, chain: readonly Level[], earlie
   };
   // The earlier report may be of a broker that had not applied a change yet.
   const recent = eventsBetween(chain, (at) => elapsed(at, earlier.at) > MAX_LAG_MILLIS, justAfter(later.at));
-  const events = recent.filter(({ change }) => isAfter(effectiveFrom(change), earlier.at));
+  const isPendingDeletion = ({ level, change }: LevelEvent) =>
+    level.source === earlier.state.source && change.to.isSet === false && level.at(justAfter(earlier.at)).isSet === false;
+  const events = recent.filter((event) => isAfter(effectiveFrom(event.change), earlier.at) || isPendingDeletion(event));
   const hasSources = earlier.state.isSet !== null && later.state.isSet !== null;
 
   let steps: Pick<Step, 'from' | 'to' | 'cause'>[] = [];

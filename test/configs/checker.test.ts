@@ -56,7 +56,7 @@ const damages: Readonly<Record<string, Damage>> = {
   'a missing write': inHistory((row) => row.effect === 'changed' && row.by[0]?.apiName === 'IncrementalAlterConfigs' && []),
   'a missing change': inChanges((row) => row.from.value !== null && row.to.value !== null && []),
   'a wrong value in a change': inChanges((row) => [{ ...row, from: { ...row.from, value: WRONG } }]),
-  'a wrong last value': inLastValues((row) => isOverride(row) && [{ ...row, value: WRONG }]),
+  'a wrong last value': inLastValues((row) => isOverride(row) && !row.isOutdated && [{ ...row, value: WRONG }]),
   'a known last value that is called outdated': inLastValues(
     (row) => row.source === 3 && row.resourceName === '' && [{ ...row, isOutdated: true }],
   ),

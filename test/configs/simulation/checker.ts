@@ -234,8 +234,19 @@ class Checker {
     });
     const mayBeDeleted = truth.steps.some(({ request }) => request.api === 'DeleteTopics' && request.resource === config.resource);
     const isKnown = brokers.some((broker) => this.#hasKnownValue(truth.end, config, broker));
-    const isNeeded = isKnown && lastState === truth.end && (rows.length > 0 || (isMentioned && !mayBeDeleted));
+    const isNeeded =
+      isKnown && lastState === truth.end && !this.#seemsDeleted(config.resource) && (rows.length > 0 || (isMentioned && !mayBeDeleted));
     return fault('lastValue', isNeeded ? 'the value is known' : null, details);
+  }
+
+  /** Whether the last that the capture shows of a topic is its deletion. A missing request may have created it again. */
+  #seemsDeleted(resource: string): boolean {
+    const truth = this.#truth;
+    const isShown = (step: number) =>
+      truth.step(step).missing === 'nothing' &&
+      (truth.appliedWrite(step)?.resource === resource || keysOf(resource).some((key) => truth.readOf(step, { resource, key })));
+    const last = range(0, truth.end - 1).findLast(isShown);
+    return last !== undefined && truth.step(last).request.api === 'DeleteTopics';
   }
 
   #changes(step: number, config: Config, broker: BrokerId): boolean {

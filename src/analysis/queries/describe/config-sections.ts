@@ -67,16 +67,19 @@ function valueText({ options }: PageFacts, { key, value, isSecret }: LastValue):
   return typed('value', value, shown);
 }
 
+function sourceOf({ source, origin, isDescribed, isOutdated, isDeleted }: LastValue): string {
+  const text = sourceText(source ? codeName(configSources, source) : null, origin === 'default');
+  if (isDeleted) return `${text}, until the topic was deleted`;
+  if (isOutdated) return `${text}, may have changed since`;
+  return isDescribed ? text : `${text}, not read back`;
+}
+
 interface Row {
   readonly last: NotedValue;
 }
 
 /** `timeOf` gives the time of a value, if the section's note doesn't. */
 function valueColumns<Item extends Row>(facts: PageFacts, timeOf: (last: LastValue) => Message | null = () => null): Column<Item>[] {
-  const sourceOf = ({ source, origin, isDescribed, isOutdated }: LastValue) => {
-    const doubt = isOutdated ? ', may have changed since' : isDescribed ? '' : ', not read back';
-    return sourceText(source ? codeName(configSources, source) : null, origin === 'default') + doubt;
-  };
   return [
     { heading: 'key', of: ({ last }) => plain(visibleText(last.key)) },
     { heading: 'value', of: ({ last }) => valueText(facts, last) },
@@ -212,7 +215,7 @@ function alike({ cluster }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[]
   return grouped(parts, ({ configured: { resource, server }, values }) => [
     resource.type,
     clusterIdOf(cluster, server),
-    values.map(({ key, value, source, isDescribed, isOutdated, caveat }) => [key, value, source, isDescribed, isOutdated, caveat]),
+    values.map((last) => [last.key, last.value, sourceOf(last), last.caveat]),
   ]);
 }
 

@@ -15,6 +15,8 @@ import { type ConfigOptions, resourceMembers, sourced } from '../config-members.
 
 export interface LastValue extends LastConfig {
   readonly origin: ConfigOrigin;
+  /** The value ended with the deletion of its topic. */
+  readonly isDeleted: boolean;
 }
 
 /** The resources of all types, once for each cluster. */
@@ -30,7 +32,9 @@ export function lastValuesOf(configured: Configured, { scope }: ConfigOptions): 
     .filter(({ value, broker, isSecret }) => value !== null || broker !== null || isSecret);
   const otherEntry = (key: string) => all.find((last) => last.key === key);
   return all
-    .map((last) => Object.assign(last, { origin: originOf(configured.resource.type, last, otherEntry) }))
+    .map((last) =>
+      Object.assign(last, { origin: originOf(configured.resource.type, last, otherEntry), isDeleted: deletedAt !== undefined }),
+    )
     .sort((one, other) => (one.key < other.key ? -1 : 1));
 }
 
@@ -61,7 +65,7 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
     isDefault: last.origin === 'default',
     isSensitive: last.isSecret,
     lastSeen: isoTime(last.at),
-    isOutdated: last.isOutdated,
+    isOutdated: last.isOutdated || last.isDeleted,
   };
 }
 
