@@ -38,7 +38,7 @@ export function historiesOf(cluster: Cluster, partition: Partition): PartitionHi
   for (const state of changed.flatMap(({ from, to }) => [from, to]).concat(latest ?? [])) {
     // A state that is seen again is replaced by a copy, which shares its lists.
     if (states.at(-1)?.isr === state.isr) states.pop();
-    else if (states.length > 0 && !state.isChange) {
+    else if (states.length > 0 && state.replaced.length === 0) {
       states = [];
       lives.push(states);
     }

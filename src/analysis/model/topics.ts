@@ -16,6 +16,7 @@ const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** The partitions below this index have numbers as keys, which need no allocation. */
 const NUMBERED_PARTITIONS = 4096;
 const SHARED_STATES = 10_000;
+const MAX_REPLACED_STATES = 4;
 
 export interface PartitionState {
   /** -1 for none. */
@@ -37,10 +38,8 @@ export interface ListedState extends PartitionState {
   readonly seen: PacketPosition;
   /** When it was last seen before `--until`, or else `since`. */
   readonly seenInWindow: PacketPosition;
-  /** This state replaced an earlier one. */
-  readonly isChange: boolean;
-  /** That earlier state had the same ISR. */
-  readonly keepsIsr: boolean;
+  /** The states that this one replaced, which a lagging broker may still list. See {@link listing}. Empty for the first state. */
+  readonly replaced: readonly string[];
 }
 
 export interface PartitionChange {
@@ -230,8 +229,9 @@ export class Topics extends PerClusterStore {
     { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server }: PartitionState,
     from: ListedState | undefined,
   ): ListedState {
-    const [isChange, keepsIsr] = [from !== undefined, from !== undefined && isSameSet(from.isr, isr)];
-    return interned(this.#shared, `${leader} ${leaderEpoch} ${isr} ${replicas} ${offlineReplicas} ${isChange} ${keepsIsr}`, () => ({
+    const replaced =
+      from === undefined ? NO_ITEMS : [...(isFresh(from, since) ? from.replaced : []), listing(from)].slice(-MAX_REPLACED_STATES);
+    return interned(this.#shared, `${leader} ${leaderEpoch} ${isr} ${replicas} ${offlineReplicas} ${replaced.join(';')}`, () => ({
       leader,
       leaderEpoch,
       isr: isr.slice(),
@@ -241,8 +241,7 @@ export class Topics extends PerClusterStore {
       seen: since,
       seenInWindow: since,
       server,
-      isChange,
-      keepsIsr,
+      replaced,
     }));
   }
 
@@ -263,10 +262,18 @@ export class Topics extends PerClusterStore {
       return state.leaderEpoch < known.leaderEpoch;
     // One broker's metadata never goes back.
     if (state.server === known.server && this.brokers.nodeAt(state.server) !== null) return false;
-    // A broker that returns first leaves the offline replicas, and joins the ISR right after that.
-    if (known.keepsIsr && !isSameSet(known.isr, state.isr)) return false;
-    return source === 'broker' && known.isChange && (millisBetween(known.since, state.since) ?? STALE_MILLIS) < STALE_MILLIS;
+    return source === 'broker' && isFresh(known, state.since) && known.replaced.includes(listing(state));
   }
+}
+
+/** Whether some broker may not have learned of a state yet. */
+function isFresh({ since }: ListedState, now: PacketPosition): boolean {
+  return (millisBetween(since, now) ?? STALE_MILLIS) < STALE_MILLIS;
+}
+
+/** All brokers list an ISR in the controller's order, so the same replicas in another order are a new state. */
+function listing({ leader, isr }: PartitionState): string {
+  return `${leader} ${isr}`;
 }
 
 function stateKey(serial: number, partition: number): PartitionKey {

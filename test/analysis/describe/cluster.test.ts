@@ -98,6 +98,29 @@ const rowCases: [string, string[], 'broker' | 'replica', ScriptedConnection[], o
     [{ broker: 2 }, { broker: 3, isInSync: true }],
   ],
   [
+    'another broker may list a new order of an ISR right after it shrank',
+    ORDERS,
+    'replica',
+    [
+      shop(ordersMetadata(0, { isrNodes: [3, 1, 2] }), ordersMetadata(5, { isrNodes: [1, 2] })),
+      connectionFrom('ui', [ordersMetadata(6, { isrNodes: [1, 2, 3] })], { server: '10.0.0.2:9092' }),
+    ],
+    [{ broker: 2 }, { broker: 3, isInSync: true }],
+  ],
+  [
+    'a lagging broker that lists an ISR from two changes ago is ignored',
+    ORDERS,
+    'replica',
+    [
+      shop(ordersMetadata(0), ordersMetadata(5, { isrNodes: [1, 2] }), ordersMetadata(5.5, { isrNodes: [1] })),
+      connectionFrom('ui', [ordersMetadata(6)], { server: '10.0.0.2:9092' }),
+    ],
+    [
+      { broker: 2, isInSync: false },
+      { broker: 3, isInSync: false },
+    ],
+  ],
+  [
     'an accepted reassignment adds a replica',
     ORDERS,
     'replica',
