@@ -13,7 +13,7 @@ import {
   STATIC_BROKER_CONFIG,
   TOPIC,
 } from '../protocol/schema/enums.ts';
-import type { Synonym } from './synonyms.ts';
+import { inMillis, type Synonym } from './synonyms.ts';
 import { isOneBroker } from './values.ts';
 
 /** Why a value may not count; null if nothing suggests that. `otherEntry` looks up the configs of the same resource. */
@@ -66,7 +66,7 @@ function topicCaveat({ key, value, source }: Synonym, otherEntry: OtherEntry): s
 }
 
 const CONTROLLER_DECIDES = "the controller's value counts, not this broker's";
-const ONLY_AUTOMATIC = "only for automatically created topics; otherwise the controller's value counts";
+const ONLY_AUTOMATIC = "used only for automatically created topics; other new topics get the controller's value";
 
 /** Keys that a KRaft controller reads from its own configuration (`ControllerServer`, `ControllerApis`, `ConfigurationControlManager`). */
 const CONTROLLER_KEYS: ReadonlyMap<string, string> = new Map([
@@ -82,10 +82,12 @@ const CONTROLLER_KEYS: ReadonlyMap<string, string> = new Map([
   ['num.partitions', ONLY_AUTOMATIC],
 ]);
 
-function brokerCaveat({ key, source }: Synonym, otherEntry: OtherEntry): string | null {
+function brokerCaveat(config: Synonym, otherEntry: OtherEntry): string | null {
+  const { key, source } = config;
   const fallbacks = /\.(minutes|hours)$/.test(key) ? (configKey(BROKER, key)?.fallbacks ?? []) : [];
   const preferred = fallbacks.slice(0, fallbacks.indexOf(key)).find((other) => otherEntry(other)?.value);
-  if (preferred !== undefined) return `overridden by ${preferred}`;
+  // If the key in milliseconds is not set, it has this key's value.
+  if (preferred !== undefined && otherEntry(preferred)?.value !== inMillis(config)) return `overridden by ${preferred}`;
   const note = source === STATIC_BROKER_CONFIG || source === DYNAMIC_BROKER_CONFIG ? CONTROLLER_KEYS.get(key) : undefined;
   return note !== undefined && otherEntry('process.roles')?.value === 'broker' ? note : null;
 }

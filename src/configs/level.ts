@@ -25,7 +25,7 @@ export interface LevelChange extends ConfigChange {
   isInferred: boolean;
   /** The state that a broker reported instead of `to`, if the change was not applied. */
   contradiction: ConfigValue | null;
-  /** The last response with the old state, if that is later than `notBefore`, which is the last one of the same broker. */
+  /** `notBefore` is when the reporting broker last showed the old state. This is set if another broker showed that state later. */
   oldStateAt: PacketPosition | null;
 }
 
@@ -40,7 +40,10 @@ export function effectiveFrom({ by, at, notAfter }: ConfigChange): PacketPositio
   return by === null ? notAfter : at;
 }
 
-/** One level of one key over time. At any moment it is unknown, not set, or set by its last change. */
+/**
+ * A level is one of the places where Kafka stores a config, such as the topic or the default for all brokers. This is one level of one key
+ * over time. At any moment it is unknown, not set, or set by its last change.
+ */
 export class Level {
   /** A code of `configSources`. */
   readonly source: number;
@@ -61,8 +64,8 @@ export class Level {
   }
 
   /**
-   * A change without a request happened at some time between two responses. In that time the state is unknown, unless `prefersNew` takes
-   * the new one.
+   * A change without a request happened at some time between two responses. For a moment in between, this returns the new state if
+   * `prefersNew` is set, and otherwise an unknown one.
    */
   at(isPast: Moment, prefersNew = false): ConfigValue {
     const count = this.#countUntil(isPast);

@@ -9,7 +9,7 @@ import type { Report } from './level-history.ts';
 import { rankOf } from './levels.ts';
 import { type ConfigValue, completed, reported } from './values.ts';
 
-/** Each step is listed for every topic that inherits it. So if more levels changed between two responses, they count as one step. */
+/** Each step is listed for every topic that inherits it. So more changes than this between two responses count as one step. */
 const MAX_STEPS = 8;
 
 /** A change of the value in effect. */
@@ -39,11 +39,13 @@ export function stepsBetween(resource: Resource, chain: readonly Level[], earlie
 
   let steps: Pick<Step, 'from' | 'to' | 'cause'>[] = [];
   let current: ConfigValue | null = earlier.state;
-  for (const cause of hasSources && (!isNewTopic || earlier.state.isSet) && events.length <= MAX_STEPS ? events : []) {
+  const isTraceable = hasSources && (!isNewTopic || earlier.state.isSet) && events.length <= MAX_STEPS;
+  for (const cause of isTraceable ? events : []) {
     const to = valueAt(justAfter(effectiveFrom(cause.change)), true) ?? (cause === events.at(-1) ? later.state : null);
     const isStep: boolean = current !== null && to !== null && !isSameInEffect(current, to) && leadsTo(cause, current, to);
     if (current && to && isStep) steps.push({ from: current, to, cause });
-    if (isStep || current === null || (to === null && rankOf(cause.level.source) <= rankOf(current.source ?? 0))) current = to;
+    const makesUnknown: boolean = to === null && rankOf(cause.level.source) <= rankOf(current?.source ?? 0);
+    if (isStep || makesUnknown || current === null) current = to;
   }
   // The later report may not show the last changes yet.
   steps = steps.slice(0, steps.findLastIndex(({ to }) => isSameInEffect(to, later.state)) + 1);
@@ -56,7 +58,7 @@ export function stepsBetween(resource: Resource, chain: readonly Level[], earlie
   return steps.map(({ from, to, cause }, index) => {
     const isLast = index === steps.length - 1;
     const sent = cause?.change.by?.first;
-    // A request dates a step only if the old value is known to have lasted until then.
+    // A request dates a step if the broker was late in applying it, or if nothing suggests that the old value ended earlier.
     const before = sent && (valueAt(justBefore(sent), false) ?? (events.length > steps.length ? null : from));
     const isDated = sent && !isNewTopic && (isAfter(since, sent) || (before && isSameInEffect(before, from)));
     const span = { notBefore: isDated ? sent : since, notAfter: isLast || !cause ? later.at : cause.change.notAfter };
@@ -78,11 +80,11 @@ export function isSameInEffect(one: ConfigValue, other: ConfigValue): boolean {
   return !differ(isOfFile(one) && isOfFile(other) ? { ...one, source: other.source } : one, other);
 }
 
-/** Whether the change of a level can have led from one value to another. It must be the higher of the two values' levels. */
+/** Whether the change of a level can have led from one value to another. Of their two levels, it must be the one that takes precedence. */
 function leadsTo({ level, change }: LevelEvent, from: ConfigValue, to: ConfigValue): boolean {
-  const [rank = 0, old = 0, now = 0] = [level.source, from.source, to.source].map((source) => rankOf(source ?? 0));
-  if (rank !== Math.min(old, now)) return false;
-  return change.to.isSet === false ? now > rank : now === rank && !differ({ ...change.to, source: to.source }, to);
+  const [rank = 0, oldRank = 0, newRank = 0] = [level.source, from.source, to.source].map((source) => rankOf(source ?? 0));
+  if (rank !== Math.min(oldRank, newRank)) return false;
+  return change.to.isSet === false ? newRank > rank : newRank === rank && !differ({ ...change.to, source: to.source }, to);
 }
 
 /** Loggers, and configs in DescribeConfigs v0, don't say which level their value is from. A request may have caused the value that it set. */

@@ -5,6 +5,7 @@ import { type Message, message, plain, term, typed } from '../contract/message.t
 import type { Resource } from '../protocol/decode/resources.ts';
 import { misplacedText } from '../protocol/schema/config-keys.ts';
 import { canonical, isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
 import { reloadsFile } from './caveats.ts';
 import type { ConfigChange } from './facts.ts';
 import { isPlaceholder } from './synonyms.ts';
@@ -37,6 +38,7 @@ export function valueMessage(key: string, value: string): Message {
 
 /** What applies without an override. A broker's own properties file is not a default. */
 export function fallbackMessage(resource: Resource, state: ConfigValue): Message {
+  if (state.source === DYNAMIC_DEFAULT_BROKER_CONFIG) return plain('the cluster-wide default');
   if (!isStaticValue(resource, state)) return plain('the default');
   // Each broker has a file of its own, and the capture may not show them all.
   return plain(isClusterDefault(resource) ? "a broker's static value" : 'its static value');

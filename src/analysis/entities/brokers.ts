@@ -9,6 +9,7 @@
 
 import { interned } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
+import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { serverAt } from './servers.ts';
 
@@ -87,4 +88,11 @@ export function isOneCluster({ brokers }: Cluster, one: Server, other: Server): 
 /** The cluster of a server, where a capture has several; else null. */
 export function clusterIdOf(cluster: Cluster, server: Server): string | null {
   return hasSeveralClusters(cluster) ? cluster.brokers.clusterOf(server) : null;
+}
+
+/** Whether all the listeners of a node that the capture shows are those of a KRaft controller. */
+export function isController(cluster: Cluster, { servers }: Pick<Broker, 'servers'>): boolean {
+  const isOfController = (server: Server) =>
+    cluster.brokers.isListedAsController(server) || [...controllerApis].some((key) => cluster.servers.states.get(server)?.apis.has(key));
+  return servers.length > 0 && servers.every(isOfController);
 }

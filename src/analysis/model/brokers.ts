@@ -69,6 +69,10 @@ export class Brokers extends Store implements Topology {
     for (const key of [...addresses, `${nodeId}:${port}`]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
   }
 
+  isListedAsController({ address }: Server): boolean {
+    return this.#controllers.get(address) !== undefined;
+  }
+
   /** Records that a server reported this cluster id, or accepted a request that contains it. */
   noteClusterOf(server: Server, clusterId: string): void {
     this.clusterIds.set(clusterId, true);

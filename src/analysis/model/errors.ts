@@ -6,6 +6,7 @@ import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
+import { FETCH } from '../../protocol/schema/api-keys.ts';
 import { textLength } from './bounded.ts';
 import { originText } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -101,7 +102,9 @@ export class Failure {
   }
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
-  recovers({ last }: Origin, partition: number): boolean {
+  recovers({ last, server }: Origin, partition: number): boolean {
+    // An error of a whole Fetch is about its session, which belongs to one broker (KIP-227).
+    if (this.resource === null && this.origin.apiKey === FETCH && server !== this.latest.server) return false;
     if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
     this.recovered = last;
     this.#failing = null;

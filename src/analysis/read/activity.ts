@@ -1,15 +1,12 @@
 import { isAfter } from '../../origin/instants.ts';
 import { nanosBetween } from '../../pipeline/capture/packet.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
-import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';
 import { heldApis } from './connections.ts';
 import type { ReadExchange, Reader } from './reader.ts';
-
-/** The schemas of these APIs name the controller as their only listener. */
-const controllerApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerRegistration', 'BrokerHeartbeat');
 
 export function activityReader(activity: Activity): Reader {
   return {

@@ -200,3 +200,6 @@ export function apiKeysOf(...names: readonly string[]): ReadonlySet<number> {
 
 /** A broker responds to these before a login. */
 export const preLoginApis = apiKeysOf('SaslHandshake', 'ApiVersions', 'SaslAuthenticate');
+
+/** The schemas of these APIs name the controller as their only listener. */
+export const controllerApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerRegistration', 'BrokerHeartbeat');

@@ -59,6 +59,16 @@ const rowCases: [string, string[], 'broker' | 'replica', ScriptedConnection[], o
       { broker: 3, lag: 0, delayMs: { p50: 500, max: 500 } },
     ],
   ],
+  [
+    "a follower's delay leaves out the time that a Produce was queued behind another",
+    ORDERS,
+    'replica',
+    [
+      shop(ordersMetadata(0), { ...writes(1, 0), takes: 3 }, { ...writes(2, 10), takes: 2.1 }),
+      follower(2, follows(0.5, 0), follows(1.01, 10), follows(4.05, 20)),
+    ],
+    [{ broker: 2, delayMs: { max: 50 } }, { broker: 3 }],
+  ],
   ['a follower has only its own replicas', broker(3), 'replica', slowFollower, [{ broker: 3 }]],
   [
     'the lag of a follower counts offsets beyond the high watermark',
@@ -211,13 +221,13 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the partitions that a broker should lead',
     broker(1),
     [shop(leaders(0, 2, 2))],
-    /Broker 1 is the preferred leader of partitions 0 and 1 .* led by broker 2 instead; broker 1 is in the ISR of 2/,
+    /Broker 1 is the preferred leader of partitions 0 and 1 .* led by broker 2 instead; broker 1 is in sync for all of them/,
   ],
   [
     'a broker that Metadata no longer lists',
     broker(3),
     [shop(ordersMetadata(0), withoutBroker3)],
-    /not listed in the latest Metadata \(22:13:25\), last listed at 22:13:20/,
+    /not in the latest list of brokers \(22:13:25\), last listed at 22:13:20/,
   ],
   [
     'a broker that is only a replica',
@@ -229,7 +239,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'a leader that only its followers are seen to use',
     ORDERS,
     [follower(2, ordersMetadata(0), follows(1, 0))],
-    /doesn't fully cover this topic's leader, broker 1: .* only from another broker's host/,
+    /doesn't fully cover this topic's leader, broker 1: .* only those from another broker's host/,
   ],
   [
     'disks',
@@ -300,7 +310,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'a connection for both Produce and Fetch',
     SHOP,
     [shop({ ...reads(0, 0, 0, 0), takes: 0.5 }, writes(0.502, 0), writes(2, 10))],
-    /1 connection carried both .* up to 500 ms.* 1 of 2 Produce requests left/,
+    /1 connection carried both .* up to 500 ms.* 1 of 2 Produce requests were sent within/,
   ],
   [
     'separate connections for Produce and Fetch',
@@ -361,7 +371,28 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
       connectionFrom('shop', [produce(1, { 'orders-0': { errorCode: 10, records: [batch(3)] } })], { handshake: false }),
       shop(ordersMetadata(2), writes(3, 0)),
     ],
-    /The next success came 2 s later/,
+    /The next success for the same partition came 2 s later/,
+  ],
+  [
+    "a lost fetch session's next success at its own broker",
+    SHOP,
+    [
+      shop(changed(fetch(1, {}, {}), {}, { errorCode: 70 }), fetch(3, {}, {})),
+      connectionFrom('shop', [fetch(2, {}, {})], { server: '10.0.0.2:9092' }),
+    ],
+    /FETCH_SESSION_ID_NOT_FOUND.* The next success came 2 s later/,
+  ],
+  [
+    "a closed connection of a topic's client, whose last request named no topic",
+    ORDERS,
+    [connectionFrom('shop', [writes(1, 0), metadata(2, [[1, '10.0.0.1', 9092]])], { closedBy: 'server' })],
+    /Broker 1 closed 1 connection of client "shop"/,
+  ],
+  [
+    'the close of a connection that began before the capture',
+    broker(1),
+    [shop(ordersMetadata(0)), { client: '10.0.0.8:40000', script: [], handshake: false, closedBy: 'server', closedAt: 5 }],
+    /closed by the server after being idle since the start of the capture/,
   ],
 ];
 
@@ -370,6 +401,33 @@ for (const [title, words, connections, says, doesNotSay] of pageCases) {
     const text = (await pageOf(words, fileOf(t, connections), 200)).replace(/\s+/g, ' ');
     t.regex(text, says);
     if (doesNotSay) t.notRegex(text, doesNotSay);
+  });
+}
+
+/** A title, the options, a recording below test/data, what its page says, and what it doesn't. */
+const recordedCases: [string, string[], string, RegExp, RegExp][] = [
+  ["the outage of a group's coordinator", ['--group', 'alarms'], 'cluster/broker-killed', /✖ Broker 1 stopped/, /No known faults/],
+  [
+    'a controller',
+    [],
+    'findings/controller-keeps-its-own-value',
+    /3 clients, 1 controller .* controller 9 127/,
+    /1 broker|DescribeCluster/,
+  ],
+  [
+    'the key in hours that a deletion revealed',
+    [],
+    'findings/default-deleted-file-returns',
+    /log.retention.hours 2 static/,
+    /overridden by|log.retention.ms 7200000/,
+  ],
+];
+
+for (const [title, words, name, says, doesNotSay] of recordedCases) {
+  test.serial(`the page of a recording shows ${title}`, async (t) => {
+    const text = (await pageOf(words, `test/data/${name}.pcap.gz`, 200)).replace(/\s+/g, ' ');
+    t.regex(text, says);
+    t.notRegex(text, doesNotSay);
   });
 }
 

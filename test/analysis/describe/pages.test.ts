@@ -120,8 +120,8 @@ test.serial('new batches with a used sequence number are told apart from an idem
 const member = [join(0, 1), sync(0.1, 'member-1', [0])];
 const beginnings = [
   ['its committed offset', [offsetFetch(0.2, 20)], '20 (committed)'],
-  ['the start of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -2, 20)], '20 (log start)'],
-  ['the end of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -1, 20)], '20 (log end)'],
+  ['the start of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -2, 20)], '20 (log start then)'],
+  ['the end of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -1, 20)], '20 (log end then)'],
   ['an offset that nothing explains', [offsetFetch(0.2, 5), listOffsets(0.3, -1, 30)], '20'],
   ['an offset that it was told only later', [offsetFetch(2, 20)], '20'],
 ] as const;

@@ -20,6 +20,12 @@ interface Mark {
   readonly at: PacketPosition;
 }
 
+/** A Produce request with which a log reached an offset. */
+interface Batch extends Mark {
+  /** How long it waited behind earlier requests on its connection. The leader had not appended it in that time. */
+  readonly queuedNanos: number;
+}
+
 /**
  * One follower of a partition. A Fetch at an offset tells the leader that the follower has everything before it. Exchanges are read in
  * the order of their responses, so that Fetch may be read before or after the Produce that it confirms.
@@ -30,7 +36,7 @@ export class Follower {
   readonly delays = new SparseTimeHistogram();
   /** In order of offset. */
   readonly #fetches: Mark[] = [];
-  #batches: Mark[] = [];
+  #batches: Batch[] = [];
   #hasProducer = false;
   /** The Fetch that first passed this offset is no longer kept. */
   #forgottenOffset = -1;
@@ -55,16 +61,16 @@ export class Follower {
       this.#forgottenOffset = -1;
     }
     this.#forget(this.#fetches.push({ offset, at }) - (this.#hasProducer ? MAX_UNMATCHED : SPARE_FETCHES));
-    for (const batch of this.#batches) if (batch.offset <= offset) this.delays.record(nanosBetween(batch.at, at));
+    for (const batch of this.#batches) if (batch.offset <= offset) this.#confirmed(batch, at);
     this.#batches = this.#batches.filter((batch) => batch.offset > offset);
   }
 
-  appended(batch: Mark): void {
+  appended(batch: Batch): void {
     this.#hasProducer = true;
     if (batch.offset <= this.#forgottenOffset) return;
     const earlier = countWhile(this.#fetches, ({ offset }) => offset < batch.offset);
     const fetch = this.#fetches[earlier];
-    if (fetch !== undefined) this.delays.record(nanosBetween(batch.at, fetch.at));
+    if (fetch !== undefined) this.#confirmed(batch, fetch.at);
     else if (this.#batches.length < MAX_UNMATCHED) this.#batches.push(batch);
     this.#forget(earlier - SPARE_FETCHES);
   }
@@ -72,6 +78,11 @@ export class Follower {
   /** The follower may get the waiting batches from another leader. */
   redirected(): void {
     this.#batches = [];
+  }
+
+  #confirmed({ at: sent, queuedNanos }: Batch, at: PacketPosition): void {
+    const nanos = nanosBetween(sent, at);
+    this.delays.record(nanos - Math.min(queuedNanos, Math.max(0, nanos)));
   }
 
   #forget(count: number): void {
@@ -101,10 +112,10 @@ export class LeaderLog {
   }
 
   /** `offset` is the one after the batch. It is below the known end if the log was truncated. */
-  appended(offset: number, origin: Origin): void {
+  appended(offset: number, origin: Origin, queuedNanos: number): void {
     if (this.end !== null && isAfter(origin.first, this.end.at)) this.end = null;
     this.reaches(offset, origin);
-    for (const follower of this.followers.values()) follower.appended({ offset, at: origin.first });
+    for (const follower of this.followers.values()) follower.appended({ offset, at: origin.first, queuedNanos });
   }
 }
 
@@ -127,8 +138,8 @@ export class ReplicaDetails extends PerClusterStore {
   }
 
   /** Only the logs that a follower fetches are kept. */
-  appended(event: PartitionEvent, endOffset: number): void {
-    this.logs.get(event.origin.server, keyOf(event))?.appended(endOffset, event.origin);
+  appended(event: PartitionEvent, endOffset: number, queuedNanos: number): void {
+    this.logs.get(event.origin.server, keyOf(event))?.appended(endOffset, event.origin, queuedNanos);
   }
 
   reassigned(event: Reassignment): void {

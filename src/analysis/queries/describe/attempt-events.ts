@@ -42,7 +42,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
           message`${which}: ${outcomeText(alike)}`,
           unlistedSentence(facts, alike[0]),
           nextConnectionSentence(facts, soleClient(subjects), alike),
-          hosts.some(isShared) && plain('other clients run on that host too'),
+          hosts.some(isShared) && plain('other clients run on that host too, and may have made these attempts'),
         ];
       },
     }),
@@ -70,11 +70,11 @@ function unlistedSentence({ brokers }: PageFacts, { broker }: Connection): Messa
   const listed = brokers.members.filter((each) => brokers.listeners.has(each));
   if (broker.nodeId !== null || listed.length === 0 || listed.some(({ servers }) => servers.length === 0)) return false;
   const addresses = listed.flatMap(({ servers }) => servers.map(say.server));
-  return message`that address is not one of the brokers that Metadata listed (${say.listed(addresses)})`;
+  return message`that address is not one of the brokers that Metadata listed (${say.listed(addresses)}), so it comes from bootstrap.servers or from earlier Metadata`;
 }
 
-function beginningOf({ clientBytes, clientFirstBytes: bytes }: Connection): string {
-  if (clientBytes === 0) return 'before the client sent anything';
+function beginningOf({ clientBytes, clientFirstBytes: bytes, attempts }: Connection): string {
+  if (clientBytes === 0) return attempts > 0 ? 'before the client sent anything' : 'after being idle since the start of the capture';
   return isProxyHeader(bytes)
     ? 'after a PROXY protocol header'
     : isTls(bytes)
@@ -90,8 +90,8 @@ function outcomeText(alike: NonEmpty<Connection>): Message {
       sumOf(alike, ({ attempts }) => attempts),
       'SYN',
     )}`;
-  const closer = outcome === 'reset-by-network' ? 'reset by a firewall or proxy' : outcome.replaceAll('-', ' ').replace('by', 'by the');
-  return plain(`${closer} ${beginningOf(alike[0])}`);
+  const [verb, , closer] = outcome.split('-');
+  return plain(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`);
 }
 
 export function tlsAlerts({ cluster, scope }: PageFacts, subjects: Subjects): Event[] {

@@ -30,7 +30,11 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
     sum('sharedConnections') > 0 &&
       message`${say.counted(sum('sharedConnections'), 'connection')} carried both Produce requests and Fetch requests that waited up to ${say.duration(maxOf(all, (each) => each.sharedWaitMillis))}`,
     sum('sharedConnections') > 0 &&
-      message`${share(sum('producesAfterFetch'), PRODUCE)} left within ${say.duration(RIGHT_AFTER_MILLIS)} after the response to a Fetch on the same connection, and ${say.number(sum('producesDuringFetch'))} while one was still waiting`,
+      message`${share(sum('producesAfterFetch'), PRODUCE)} were sent within ${say.duration(RIGHT_AFTER_MILLIS)} after the response to a Fetch on the same connection`,
+    sum('sharedConnections') > 0 &&
+      (sum('producesDuringFetch') === 0
+        ? plain('no Produce request was sent while a Fetch was waiting on its connection')
+        : message`${share(sum('producesDuringFetch'), PRODUCE)} were sent behind a waiting Fetch, which a broker answers first`),
     refreshes.length > 0
       ? message`it last asked for Metadata at ${facts.when(spanOf(refreshes).last)}${forAllTopics}`
       : plain('it was never seen to ask for Metadata'),

@@ -18,8 +18,8 @@ export function brokerIntroduction(facts: PageFacts, broker: Broker): Message {
   return say.joined(
     ', ',
     rack !== null && message`rack ${name('text', rack)}`,
-    isListed === false && message`not listed in the latest Metadata (${facts.when(latest)})`,
-    own && facts.brokers.members.length > 1 && message`${isListed ? 'listed in the latest Metadata' : 'last listed'} at ${facts.when(own)}`,
+    isListed === false && message`not in the latest list of brokers (${facts.when(latest)})`,
+    own && facts.brokers.members.length > 1 && message`${isListed ? 'in the latest list of brokers' : 'last listed'} at ${facts.when(own)}`,
   );
 }
 
@@ -30,8 +30,8 @@ export function availabilitySection(facts: PageFacts, broker: Broker): Section {
     .filter((outage) => brokerOf(cluster, outage) === broker && scope.overlaps(outage.first, outage.back))
     .map(({ first, back }): Event => {
       const text = back
-        ? message`it became unavailable, and was seen back ${say.duration(elapsed(first, back))} later`
-        : plain('it became unavailable, and was not seen to come back');
+        ? message`the broker became unavailable, and was seen back ${say.duration(elapsed(first, back))} later`
+        : plain('the broker became unavailable, and was not seen to come back');
       return { first, last: back ?? first, weight: 1, text: () => [text] };
     });
   const periods = outOfSyncPeriods(cluster).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));

@@ -33,7 +33,7 @@ import { type Event, eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { concerning, type Mentioned, type Subjects, soleClient } from './subjects.ts';
 
-/** The changes of configs, refused ones too, and the admin operations that the subjects made or that were made to them. */
+/** The config changes and admin operations that concern the subjects, or that they made. Refused config changes are included. */
 export function changeSection(facts: PageFacts, subjects: Subjects): Section {
   const { cluster, scope } = facts;
   const isConcerned = concerning(subjects);
@@ -84,8 +84,9 @@ type Actor = (origin: Origin) => Message;
 /** One event for equal changes of one client. A request that deletes keys which may never have been set often names dozens of them. */
 function changeEvents({ cluster }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
   const sameAs = ({ by, resource, key, from, to, effect, op, edit }: ConfigChange) => {
-    const isBulk = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
-    return [by?.client.serial, resource.type, effect, op, isBulk || [key, from.value, to, edit?.value]];
+    const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
+    const what = mayDeleteNothing ? 'any key' : [key, from.value, to, edit?.value];
+    return [by?.client.serial, resource.type, effect, op, what];
   };
   return grouped(changes, sameAs).map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
@@ -157,13 +158,13 @@ function writeSentences({ cluster, options }: PageFacts, writes: NonEmpty<Config
 function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
   const isConcerned = concerning(subjects);
   const access = new AccessConcerns(facts, subjects);
-  const refusedLogins = facts.failures.filter(({ origin }) => isConcerned({ clients: [origin.client] }));
-  const users = new Set(refusedLogins.map(({ details }) => details.login?.user));
+  const ownFailures = facts.failures.filter(({ origin }) => isConcerned({ clients: [origin.client] }));
+  const refusedUsers = new Set(ownFailures.map(({ details }) => details.login?.user));
   const isAbout = (operation: Operation) => {
     if ('topic' in operation) return isConcerned({ topics: [operation.topic] });
     if ('group' in operation) return isConcerned({ groups: [operation.group], topics: 'topics' in operation ? operation.topics : [] });
     if ('acl' in operation) return access.hasAcl(operation.acl);
-    return 'user' in operation ? users.has(operation.user) : access.limitedBy(operation) !== undefined;
+    return 'user' in operation ? refusedUsers.has(operation.user) : access.limitedBy(operation) !== undefined;
   };
   return adminOperations(facts.cluster)
     .filter(({ kind, origin }) => kind !== 'topic-created' && facts.scope.overlaps(origin.first))

@@ -28,9 +28,12 @@ interface ClosedConnection extends Close {
 }
 
 /** One event for the connections that were closed in the same way. A client's orderly closes are left out. */
-export function closeEvents({ cluster, details, connections }: PageFacts, subjects: Subjects): Event[] {
+export function closeEvents({ cluster, details, connections, flows }: PageFacts, subjects: Subjects): Event[] {
   const isConcerned = concerning(subjects);
-  const isAbout = ({ origin: { client, server }, request }: Close) =>
+  const users = new Set(flows.filter(({ topic }) => isConcerned({ topics: [topic.likely] })).map(({ origin }) => origin.client));
+  const isAbout = ({ by, origin: { client, server }, request }: Close) =>
+    // The last request of a topic's client need not name the topic. An incremental Fetch, for example, names none.
+    (by === 'server' && users.has(client)) ||
     isConcerned({
       clients: [client],
       brokers: [brokerAt(cluster, server)],
@@ -42,7 +45,7 @@ export function closeEvents({ cluster, details, connections }: PageFacts, subjec
     .filter(isAbout)
     .map((close) => closedConnection(close, resetByNetwork))
     .filter((close) => !isOrderly(close));
-  // A broker that stops closes its connections after all kinds of requests.
+  // The closes by a server are not told apart by API, because a shutdown interrupts requests of every kind.
   const kindOf = ({ closer, stage, beganWithReset, origin }: ClosedConnection) => [
     closer,
     stage,
@@ -70,10 +73,11 @@ function closedConnection(close: Close, resetByNetwork: ReadonlySet<number>): Cl
 
 function isOrderly({ closer, stage, delayMillis, beganWithReset, request }: ClosedConnection): boolean {
   if (closer !== 'client' || stage === 'cut') return false;
-  if (stage === 'waiting')
-    return !(delayMillis >= SHUTDOWN_MILLIS) || delayMillis <= Math.min(request.declared?.maxWaitMs ?? 0, LONG_POLL_MILLIS);
-  // A socket that is closed with unread data sends a reset (RFC 2525, section 2.17).
-  return !(beganWithReset && delayMillis < SHUTDOWN_MILLIS);
+  if (Number.isNaN(delayMillis)) return true;
+  const isPrompt = delayMillis < SHUTDOWN_MILLIS;
+  if (stage === 'waiting') return isPrompt || delayMillis <= Math.min(request.declared?.maxWaitMs ?? 0, LONG_POLL_MILLIS);
+  // A reset right after a response shows that the client left some of it unread (RFC 2525, section 2.17).
+  return !(beganWithReset && isPrompt);
 }
 
 /** `broker 1 closed 5 connections of client "a"` */
@@ -95,7 +99,7 @@ function whenClosed(closes: NonEmpty<ClosedConnection>): Message {
   const requests = say.listed(closes.map(({ request }) => requestName(request)));
   const delays = closes.map(({ delayMillis }) => delayMillis);
   const sizes = closes.map(({ request }) => request.call.response?.bytes ?? 0);
-  const [delay, response] = [range(delays, say.duration), message`a response of ${range(sizes, amount)} to ${requests}`];
+  const [delay, response] = [range(delays, say.duration), message`a response (${range(sizes, amount)}) to ${requests}`];
   return {
     sent: message`${delay} after ${requests}`,
     waiting: message`${delay} after ${requests}, before any response`,

@@ -2,6 +2,7 @@ import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { describedValueText, meaningOf, SENSITIVE, sourceText, visibleText } from '../../../base/text/config-values.ts';
 import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Configured } from '../../../configs/last-values.ts';
+import { hasUnits } from '../../../configs/levels.ts';
 import { isClusterDefault, ownSource } from '../../../configs/values.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
 import type { Section } from '../../../contract/description.ts';
@@ -11,7 +12,16 @@ import { spanOf } from '../../../origin/instants.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, parentLoggers } from '../../../protocol/schema/config-verdicts.ts';
-import { BROKER, BROKER_LOGGER, codeName, configSources, GROUP, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
+import {
+  BROKER,
+  BROKER_LOGGER,
+  codeName,
+  configSources,
+  GROUP,
+  resourceTypes,
+  STATIC_BROKER_CONFIG,
+  TOPIC,
+} from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -47,9 +57,17 @@ function isIdentity({ type, name }: Resource, { key, value }: LastValue): boolea
   return type === BROKER && (key === 'process.roles' ? value === 'broker' : (key === 'node.id' || key === 'broker.id') && value === name);
 }
 
+/**
+ * Whether a value is only what a deletion revealed, and is set in another place: in a broker's file instead of for all brokers, or under
+ * the same key in another unit.
+ */
+function isRevealed(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
+  return resource.type === BROKER && source === STATIC_BROKER_CONFIG && (isClusterDefault(resource) || (!isDescribed && hasUnits(key)));
+}
+
 /** The values of a resource that a page lists: its overrides and the keys in `always`, or with `--key` those keys. */
 function shownValues({ options, style }: PageFacts, { resource }: Configured, all: readonly NotedValue[], always: readonly string[] = []) {
-  const isSkipped = (last: LastValue) => Number.isFinite(style.maxRows) && isIdentity(resource, last);
+  const isSkipped = (last: LastValue) => isRevealed(resource, last) || (Number.isFinite(style.maxRows) && isIdentity(resource, last));
   return all.filter(
     (last) => options.hasKey?.(last.key) ?? (always.includes(last.key) || (isOverride(resource.type, last) && !isSkipped(last))),
   );
@@ -204,7 +222,7 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
   const partial = empty.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
   return say.joined(
     '; ',
-    message`${isForKey ? 'no matching key' : 'none'} seen for ${say.number(empty.length)} of ${say.counted(parts.length, 'resource')}`,
+    message`${isForKey ? 'no matching key seen' : 'none seen at the end'} for ${say.number(empty.length)} of ${say.counted(parts.length, 'resource')}`,
     partial > 0 &&
       message`not all keys of ${partial === empty.length ? plain(partial === 1 ? 'it' : 'them') : message`${say.number(partial)} of them`} were described`,
   );
@@ -266,13 +284,12 @@ function resourceNames({ cluster, style }: PageFacts, parts: NonEmpty<Part>, isB
       : isClusterDefault(each)
         ? plain('(default for all)')
         : name(kind, each.name);
+  const clusterId = clusterIdOf(cluster, server);
+  const inCluster = (names: Message) => say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
+  if (all.length === 1 && isClusterDefault(resource)) return inCluster(plain('the default for all brokers'));
   const isFull = !Number.isFinite(style.maxRows);
+  if (isBrief && all.length > 1 && !isFull) return inCluster(say.counted(all.length, noun));
   const named = isFull || all.length <= MAX_NAMES + 1 ? all : all.slice(0, MAX_NAMES);
   const more = named.length < all.length ? message` and ${say.number(all.length - named.length)} more` : '';
-  const names =
-    isBrief && all.length > 1 && !isFull
-      ? say.counted(all.length, noun)
-      : message`${say.plural(all.length, noun)} ${say.joined(', ', ...named.map(nameOf))}${more}`;
-  const clusterId = clusterIdOf(cluster, server);
-  return say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
+  return inCluster(message`${say.plural(all.length, noun)} ${say.joined(', ', ...named.map(nameOf))}${more}`);
 }

@@ -81,7 +81,7 @@ function brokerCoverage(
   return { text: message`${text}${unlessUnidentified(facts)}`, isComplete: false };
 }
 
-const onlyFromPeers = (whom: Message) => message`it has requests to ${whom} only from another broker's host`;
+const onlyFromPeers = (whom: Message) => message`the requests of clients to ${whom} are not in it, only those from another broker's host`;
 
 /** A capture on one broker's host has that host's requests to the other brokers, but not those of their clients. */
 function isSeenOnlyFromPeers(facts: PageFacts, broker: Broker): boolean {
@@ -109,17 +109,20 @@ export function leaderCoverage(facts: PageFacts, topics: readonly Topic[], owner
 }
 
 /** A coordinator may have moved, so there can be several. */
-export function coordinatorCoverage(facts: PageFacts, group: Group): Coverage {
+export function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
   const { cluster, details, offsets } = facts;
   const named = [...details.coordinators.values()].filter((each) => groupAt(cluster, each.group, each.server) === group);
   const servers = [
     ...facts.membersOf(group).map(({ origin, latest }) => (facts.hasHappened(latest.first) ? latest : origin).server),
     ...offsets.flatMap((each) => (each.group === group ? ('server' in each ? each : each.origin).server : [])),
   ];
-  const brokers = [
+  return [
     ...servers.map((server) => brokerAt(cluster, server)),
     ...named.map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server)),
   ];
+}
+
+export function coordinatorCoverage(facts: PageFacts, brokers: readonly Broker[]): Coverage {
   return brokerCoverage(facts, brokers, plain("the group's"), new Set(brokers).size > 1 ? 'successive coordinator' : 'coordinator');
 }
 

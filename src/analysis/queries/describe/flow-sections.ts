@@ -102,7 +102,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       { heading: 'compression', of: compression, isExtra: true },
     ],
     {
-      note: plain('in records; "sent" includes retries'),
+      note: plain('in records, which count again with each retry'),
       weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL : 0),
       facts: [
         ...duplicates.map(duplicateSentence),
@@ -139,7 +139,7 @@ export function lossSection(facts: PageFacts, { flows, about }: FlowView): Secti
       quantityColumn(facts, 'lost', (run: readonly Loss[]) => count(recordsOf(run), true)),
       { heading: 'within offsets', of: (run) => range(offsetsOf(run), (offset) => message`${offset}`) },
       { heading: 'acknowledged by', of: ([{ acknowledgedBy }]) => say.broker(acknowledgedBy) },
-      { heading: 'missing at', of: ([{ missingAt }]) => say.broker(missingAt) },
+      { heading: 'missing on', of: ([{ missingAt }]) => say.broker(missingAt) },
     ],
     {
       note: runs.length > 0 ? plain('acknowledged, but the later leader truncated or reused their offsets') : undefined,

@@ -4,7 +4,7 @@ import type { Description, Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
-import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, hasSeveralClusters, isController } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
@@ -27,11 +27,10 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const chosen = new Set(topics);
   const largest = facts.flows.find(({ topic }) => chosen.has(topic))?.topic ?? topics[0];
   // A server without a node id may be a controller, or another listener of a broker.
-  const identified = brokers.filter(({ nodeId }) => nodeId !== null);
-  const servers =
-    identified.length === 0
-      ? { broker: brokers }
-      : { broker: identified, 'unidentified listener': brokers.filter(({ nodeId }) => nodeId === null) };
+  const hasIds = brokers.some(({ nodeId }) => nodeId !== null);
+  const kindOf = (broker: Broker) =>
+    isController(facts.cluster, broker) ? 'controller' : hasIds && broker.nodeId === null ? 'unidentified listener' : 'broker';
+  const servers = Object.fromEntries(indexed(brokers, kindOf));
   const counts = Object.entries({ topic: topics, group: groups, client: clients, ...servers }).filter(([, all]) => all.length > 0);
   // With --key, or for a resource that has nothing but configs, the question is about configs alone.
   const isOfConfigs = facts.options.hasKey !== null || (isChosen && counts.length === 0);
@@ -43,7 +42,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
       ? { introduction: [introduction] }
       : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts)], facts.flows)),
     sections: [
-      ...(errors ? [findingSection(facts, isChosen ? subjects : null), isChosen ? errors : errorCount(errors)] : []),
+      ...(errors ? [findingSection(facts, isChosen ? subjects : null), isChosen ? errors : errorNote(errors)] : []),
       ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
       ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
     ],
@@ -71,11 +70,11 @@ function subjectSections(facts: PageFacts, { topics, groups, clients, brokers }:
   ];
 }
 
-/** An overview only counts the errors, since its findings have the important ones. */
-function errorCount(errors: Section): Section {
-  const { title, rows = [], omittedLines = 0 } = errors;
+/** An overview leaves out the errors, since its findings have the important ones. */
+function errorNote(errors: Section): Section {
+  const { title, rows = [] } = errors;
   if (rows.length === 0) return errors;
-  return { title, note: message`${say.counted(rows.length + omittedLines, 'kind')}, which the pages of clients and brokers list` };
+  return { title, note: plain('some were seen; the pages of clients and brokers list them') };
 }
 
 function clusterColumn<Item extends { readonly clusterId: string | null }>({ cluster }: PageFacts): Column<Item> | false {
@@ -158,12 +157,16 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
 
 function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
   const usages = indexed(facts.usages, ({ origin }) => brokerAt(facts.cluster, origin.server));
+  const nameOf = (broker: Broker) => {
+    const id = broker.nodeId === null ? null : say.node(broker.nodeId);
+    return isController(facts.cluster, broker) ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));
+  };
   return table(
     facts,
     'Brokers',
     brokers,
     [
-      { heading: 'broker', of: ({ nodeId }) => (nodeId === null ? plain('id not seen') : say.node(nodeId)) },
+      { heading: 'broker', of: nameOf },
       clusterColumn(facts),
       {
         heading: 'address',

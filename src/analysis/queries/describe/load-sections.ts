@@ -64,7 +64,7 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
       { heading: 'least free disk', of: ({ broker }) => size(leastFree(broker) ?? null), isNumber: true },
     ],
     {
-      note: plain('of the partitions and the traffic that the capture shows'),
+      note: plain('of the leaders, replica lists and traffic that the capture shows'),
       weightOf: ({ broker, row }) =>
         broker === own || row.isListed === false ? ABNORMAL : Math.abs((row.leads ?? 0) - (row.preferredFor ?? 0)),
       facts: own ? preferenceSentences(facts, own, all) : [],
@@ -80,6 +80,7 @@ function preferenceSentences(facts: PageFacts, broker: Broker, all: readonly Bro
   );
   if (given.length + taken.length === 0) return [];
   const inSync = given.filter((partition) => leaders.stateOf(partition)?.isr.includes(Number(broker.nodeId))).length;
+  const syncedShare = inSync === given.length ? plain(inSync === 1 ? 'it' : 'all of them') : message`${say.number(inSync)} of them`;
   const others = say.brokers(given.flatMap((partition) => leaders.leadingBroker(partition) ?? []));
   const withoutBalancing = all.filter(({ nodeId, clusterId }) => {
     const configured = configsOf(facts, BROKER, `${nodeId}`, clusterId);
@@ -90,10 +91,10 @@ function preferenceSentences(facts: PageFacts, broker: Broker, all: readonly Bro
   });
   return [
     given.length > 0 &&
-      message`${say.broker(broker)} is the preferred leader of ${say.partitions(given)}, led by ${others} instead; ${say.broker(broker)} is in the ISR of ${say.number(inSync)} of them`,
+      message`${say.broker(broker)} is the preferred leader of ${say.partitions(given)}, led by ${others} instead; ${say.broker(broker)} is in sync for ${syncedShare}`,
     taken.length > 0 && message`${say.broker(broker)} leads ${say.partitions(taken)} without being the preferred leader`,
     withoutBalancing.length > 0 &&
-      message`the config auto.leader.rebalance.enable is false on ${say.brokers(withoutBalancing)}; the controller's value counts`,
+      message`the config auto.leader.rebalance.enable is false on ${say.brokers(withoutBalancing)}; if the controller has the same value, only a preferred leader election moves the leaders back`,
   ];
 }
 

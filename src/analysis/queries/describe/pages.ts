@@ -25,7 +25,15 @@ import { availabilitySection, brokerIntroduction, listenerSection } from './brok
 import { changeSection } from './change-section.ts';
 import { configSection, loggerSection } from './config-sections.ts';
 import { connectionSection } from './connection-section.ts';
-import { absentBroker, clusterCoverage, coordinatorCoverage, damagedExchanges, leaderCoverage, pageHead } from './coverage.ts';
+import {
+  absentBroker,
+  clusterCoverage,
+  coordinatorCoverage,
+  coordinatorsOf,
+  damagedExchanges,
+  leaderCoverage,
+  pageHead,
+} from './coverage.ts';
 import { lossSection, readSection, writeSection } from './flow-sections.ts';
 import { memberSection, rebalanceSection } from './group-sections.ts';
 import { groupSection } from './index-page.ts';
@@ -57,13 +65,13 @@ export function pageOf(facts: PageFacts, subjects: Subjects): Description {
   return { ...page, title: say.joined(' of cluster ', page.title, !!clusterId && typed('cluster', clusterId)) };
 }
 
-/** `used` are the topics and groups that the subjects use: their changes matter to the subjects too. */
+/** `used` are the topics, groups and coordinators that the subjects use: their changes and failures matter to the subjects too. */
 function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
   const server = [...facts.cluster.directory.all()].find((each) => clusterIdOf(facts.cluster, each) === clusterId);
   return [
-    findingSection(facts, { ...subjects, groups: used.groups ?? subjects.groups }),
+    findingSection(facts, { ...subjects, groups: used.groups ?? subjects.groups }, { ...NO_SUBJECTS, ...used }),
     errorSection(facts, subjects),
-    changeSection(facts, { ...subjects, ...used }),
+    changeSection(facts, { ...subjects, ...used, brokers: subjects.brokers }),
     // The quotas of a group's members, and their ACLs on other resources, are on their own pages.
     accessSection(facts, subjects.groups.length > 0 ? { ...subjects, clients: [] } : subjects, server),
   ];
@@ -130,6 +138,7 @@ function groupPage(facts: PageFacts, group: Group): Description {
   const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms') =>
     clients.flatMap((client) => cluster.profiles.of(client)?.settings.get(key) ?? []).map(Number);
   const configured = configsOf(facts, GROUP, group.id, group.clusterId);
+  const coordinators = coordinatorsOf(facts, group);
   const assignor = latestAssignor(cluster, group, facts.end);
   const isOnlyDescribed = configured !== undefined && members.length + offsets.length === 0;
   const introduction = say.joined(
@@ -146,11 +155,16 @@ function groupPage(facts: PageFacts, group: Group): Description {
     ...pageHead(
       facts,
       isOnlyDescribed ? onlyDescribedNote(facts, group) : introduction,
-      [coordinatorCoverage(facts, group), ...leaders, ...damagedExchanges(facts)],
+      [coordinatorCoverage(facts, coordinators), ...leaders, ...damagedExchanges(facts)],
       flows,
     ),
     sections: [
-      ...problemSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, { topics, clients: [] }, group.clusterId),
+      ...problemSections(
+        facts,
+        { ...NO_SUBJECTS, groups: [group], clients },
+        { topics, clients: [], brokers: coordinators },
+        group.clusterId,
+      ),
       ...(configured ? [configSection(facts, configured)] : []),
       memberSection(facts, 'Members', [group]),
       offsetSection(facts, [group], flows, null),

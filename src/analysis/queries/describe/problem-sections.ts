@@ -21,23 +21,30 @@ import { type Event, eventSection } from './events.ts';
 import { overdueRequests } from './overdue-events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { contextOf } from './request-context.ts';
-import { concerning, type Subjects, soleClient } from './subjects.ts';
+import { concerning, type Mentioned, NO_SUBJECTS, type Subjects, soleClient } from './subjects.ts';
 import { table } from './table.ts';
 
 /** A consumer recovers from these by itself, but at a price: it skips or rereads records, or sends all its partitions again. */
 const costlyFetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND');
 
-/** The findings about some subjects, and their causes; all findings if `subjects` is null. */
-export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subjects | null): Found[] {
+/** The topics or brokers whose users are all affected by a finding, whether it names them or not. */
+function affectedIn({ rule: { code }, finding: { about } }: Linked): Mentioned {
+  if (code === 'records-lost' || code === 'topic-replaced') return { topics: about.topics };
+  return code === 'broker-stopped' || code === 'broker-unresponsive' ? { brokers: about.brokers } : {};
+}
+
+/** The findings about some subjects, and their causes; all findings if `subjects` is null. `used` is what the subjects depend on. */
+export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subjects | null, used = NO_SUBJECTS): Found[] {
   const all = findingsIn(scope, packets);
   if (subjects === null) return all;
-  const isConcerned = concerning(subjects);
+  const [isConcerned, isUsed] = [concerning(subjects), concerning(used)];
   const kept = new Set<Linked>();
   for (const { linked } of all) {
     const { about } = linked.finding;
     const brokers = subjects.brokers.filter(({ servers }) => about.servers?.some((server) => servers.includes(server)));
     const isAbout =
       linked.rule.code === 'capture-incomplete' ||
+      isUsed(affectedIn(linked)) ||
       // A host may run many clients, so it counts only where the finding can't name one.
       isConcerned({ ...about, hosts: about.clients?.length ? [] : about.hosts, brokers: [...(about.brokers ?? []), ...brokers] }) ||
       subjects.clients.some(({ id }) => id !== null && about.clientIds?.includes(id));
@@ -46,10 +53,10 @@ export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subje
   return all.filter(({ linked }) => kept.has(linked));
 }
 
-export function findingSection(facts: PageFacts, subjects: Subjects | null): Section {
+export function findingSection(facts: PageFacts, subjects: Subjects | null, used?: Subjects): Section {
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
-  const found = findingsAbout(facts.options, subjects).filter(isListed);
+  const found = findingsAbout(facts.options, subjects, used).filter(isListed);
   if (found.length === 0) return { title: 'Findings', absent: 'known faults' };
   const timeOf = ({ linked: { finding } }: Found) =>
     finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
@@ -63,9 +70,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null): Sec
       { heading: '', of: (each) => say.joined(' ', each.wording.title, timeOf(each)) },
     ],
     {
-      note: facts.scope.filter
-        ? plain('their counts are not limited to this part of the capture')
-        : plain('with the times at which the capture shows them'),
+      note: facts.scope.filter ? plain('each is judged on the whole capture') : plain('with the times at which the capture shows them'),
       prose: true,
       weightOf: (each) => Number(isProblem(each)),
       toneOf: (each) => (isProblem(each) ? 'bad' : undefined),
@@ -151,7 +156,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
   const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
   const { last } = spanOf(failures);
   return [
-    message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${say.counted(records, 'record')}` : ''}`,
+    message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${say.counted(records, 'record')}${countResponses(failures) > 1 ? ', counting every retry' : ''}` : ''}`,
     messages.length > 0 && message`the broker said ${say.listed(messages)}`,
     ...loginSentences(cluster, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
@@ -189,5 +194,6 @@ function recoverySentence(failures: NonEmpty<Failure>): Message | false {
       message`no success was seen after ${countResponses(failures) > 1 ? 'the last one' : 'it'}`
     );
   if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
-  return message`the next success came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
+  const where = failures[0].topic === null ? '' : ' for the same partition';
+  return message`the next success${plain(where)} came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
 }

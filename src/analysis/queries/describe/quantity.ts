@@ -6,7 +6,7 @@ interface Clock {
   readonly style: { clock(time: string): string };
 }
 
-/** A number, and how far it can be trusted. With nothing but its value, it is exact at the end of the time that the page covers. */
+/** A number, and how far it can be trusted. If it has only a value, that is exact at the end of the page's time window. */
 export interface Quantity {
   readonly value: number;
   /** The true value is at least this one, or at most this one. */
@@ -17,7 +17,7 @@ export interface Quantity {
   readonly asOf?: string | null | undefined;
 }
 
-/** A count that lacks some items if `isIncomplete`. If it then has none at all, it is unknown. */
+/** An incomplete count is a lower bound. A lower bound of 0 says nothing, so it is returned as unknown. */
 export function count(value: number | null, isIncomplete: boolean): Quantity | null {
   if (value === null || (isIncomplete && value === 0)) return null;
   return { value, bound: isIncomplete ? 'lower' : undefined };

@@ -62,12 +62,13 @@ export function lastRecordOf(all: readonly Pick<Reading, 'lastRecord'>[]): numbe
   return all.some(({ lastRecord }) => lastRecord !== null) ? maxOf(all, ({ lastRecord }) => lastRecord ?? 0) : null;
 }
 
-/** `0 (log start)`, `12 to 90 by partition (committed)` */
+/** `0 (log start then)`, `12 to 90 by partition (committed)` */
 export function beginningText(beginnings: readonly Reading['began'][]): Message | null {
   const all = beginnings.filter((began) => began !== null);
   if (all.length === 0) return null;
   const offsets = unique(all, ({ offset }) => offset);
   const reasons = unique(all, ({ reason }) => reason).filter((reason) => reason !== null);
-  const why = reasons.length > 0 ? plain(` (${reasons.join(', ')})`) : [];
+  const why =
+    reasons.length > 0 ? plain(` (${reasons.map((reason) => (reason.startsWith('log') ? `${reason} then` : reason)).join(', ')})`) : [];
   return message`${range(offsets, (value) => message`${value}`)}${offsets.length > 1 ? ' by partition' : ''}${why}`;
 }

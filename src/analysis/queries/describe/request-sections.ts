@@ -118,7 +118,7 @@ export function clientSection(
         of: (client) => connectionsLeftOpen(facts, connectionsOf(client)).length,
         isExtra: true,
       },
-      { heading: 'main work', of: (client) => mainWork(flows.get(client)?.[0], usagesOf(client)), ...(connections && { isExtra: true }) },
+      { heading: 'mostly', of: (client) => mainWork(flows.get(client)?.[0], usagesOf(client)), ...(connections && { isExtra: true }) },
     ],
     {
       weightOf: (client) => requestsOf(client) + connectionsOf(client).length,
@@ -126,14 +126,19 @@ export function clientSection(
   );
 }
 
+/** Admin tools send this before their actual request. */
+const clusterLookups = apiKeysOf('DescribeCluster');
 const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
 
 /** A client's largest flow, or else the API of most of its requests. */
 function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): Message | null {
   if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
-  const rankOf = (same: NonEmpty<ApiUsage>) => (preparingApis.has(same[0].origin.apiKey) ? 0 : sumOf(same, ({ requests }) => requests));
-  const [most] = [...indexed(usages, ({ origin }) => origin.apiKey).values()].sort((one, other) => rankOf(other) - rankOf(one));
-  return most ? say.api(most[0].origin.apiKey) : null;
+  const byApi = indexed(usages, ({ origin }) => origin.apiKey);
+  const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
+  const all = [...byApi.keys()].sort((one, other) => countOf(other) - countOf(one));
+  const work = all.filter((apiKey) => !preparingApis.has(apiKey));
+  const main = work.find((apiKey) => !clusterLookups.has(apiKey)) ?? work[0] ?? all[0];
+  return main === undefined ? null : say.api(main);
 }
 
 /** The client that sent the most requests; none if there are none. */

@@ -13,12 +13,16 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
   let hasFollowers = false;
   return {
     Produce(exchange, { topics }) {
-      const { origin } = exchange;
+      const { origin, decoded } = exchange;
       if (!hasFollowers || !scope.overlaps(origin.first)) return;
       for (const { event } of producedPartitions(exchange, isChosen)) {
         const { topic, partition, errorCode, baseOffset, batches } = event;
         if (errorCode === 0 && baseOffset >= 0 && batches.records > 0)
-          replicas.appended({ origin, topic: topics.name(topic), partition }, baseOffset + batches.records);
+          replicas.appended(
+            { origin, topic: topics.name(topic), partition },
+            baseOffset + batches.records,
+            decoded.exchange.waited?.nanos ?? 0,
+          );
       }
     },
 
