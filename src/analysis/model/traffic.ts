@@ -19,7 +19,7 @@ import { Splits } from './splits.ts';
 import type { Topics } from './topics.ts';
 import type { Batches, Fetched, PartitionEvent, Produced, Role, Watermarks } from './traffic-events.ts';
 
-const ACKS_ALL = -1;
+export const ACKS_ALL = -1;
 /** This many characters take as much memory as one entry. */
 const ENTRY_TEXT = 256;
 

@@ -16,6 +16,9 @@ const scramMechanisms: ReadonlyMap<number, string> = new Map([
 /** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED`: any name, or the default. */
 const MATCH_ANY = 2;
 
+/** `DeleteRecordsRequest.HIGH_WATERMARK`: delete all records. */
+const HIGH_WATERMARK = -1;
+
 const isDone = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
 const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) => partitions.some(isDone);
 
@@ -85,13 +88,26 @@ const access: Reader = {
 /** Changes and listings of ACLs and quotas. */
 export const aclsAndQuotas: Reader = { ...access, Envelope: forwardedTo(access) };
 
+/** DeleteRecords also succeeds for an offset at or before the log start, and then deletes nothing (`UnifiedLog.maybeIncrementLogStartOffset`). */
+function mayHaveMovedLogStart(
+  { topics }: Bodies['DeleteRecordsRequest'],
+  result: Bodies['DeleteRecordsResponse']['topics'][number],
+): boolean {
+  const requested = topics.find(({ name }) => name === result.name)?.partitions ?? [];
+  const offsets = new Map(requested.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
+  return result.partitions.filter(isDone).some(({ partitionIndex, lowWatermark }) => {
+    const offset = offsets.get(partitionIndex) ?? HIGH_WATERMARK;
+    return lowWatermark !== 0 && (offset === HIGH_WATERMARK || offset >= lowWatermark);
+  });
+}
+
 const direct: Reader = {
   CreateTopics: actions((_, { topics }) => topics.filter(isDone).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
   ...deletions,
-  DeleteRecords: actions((_, { topics }) =>
+  DeleteRecords: actions((request, { topics }) =>
     // Kafka Streams purges what it has read from its repartition topics (`TaskManager.maybePurgeCommittedRecords`).
     topics
-      .filter((topic) => isAnyDone(topic) && !REPARTITION_TOPIC.test(topic.name))
+      .filter((topic) => mayHaveMovedLogStart(request, topic) && !REPARTITION_TOPIC.test(topic.name))
       .map(({ name }) => ({ kind: 'records-deleted', topic: name })),
   ),
   CreatePartitions: actions(({ topics }, { results }) => {

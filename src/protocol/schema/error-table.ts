@@ -74,6 +74,10 @@ const RAISE_FORMAT =
   'then raise its message.format.version, which cannot be lowered again.';
 const CHECK_RECONNECTS = 'If it repeats, look for timeouts and dropped connections of this client.';
 
+const OLD_EPOCH = failure(
+  "the producer's epoch is older than the current one",
+  `The epoch is raised when another producer takes over the transactional.id, and when a transaction times out. ${CHECK_PRODUCER}`,
+);
 const UNKNOWN_CODE = failure('this error code is unknown to kafka-dissect', "Look it up in the protocol guide of the broker's release.");
 
 /** By error name, in the order of the codes. */
@@ -239,7 +243,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'If no batch failed before it, acknowledged records may be lost: look for an unclean leader election.',
   ),
   DUPLICATE_SEQUENCE_NUMBER: success('the batch had already been written', 'An idempotent producer retried after losing a response.'),
-  INVALID_PRODUCER_EPOCH: failure('the transaction timed out, or another producer took over the transactional.id', CHECK_PRODUCER),
+  INVALID_PRODUCER_EPOCH: OLD_EPOCH,
   INVALID_TXN_STATE: failure(
     "the operation is not allowed in the transaction's current state",
     'Check whether the transaction timed out (transaction.timeout.ms). Restart the producer, ' + 'and send the aborted records again.',
@@ -400,7 +404,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'The client waits for throttleTimeMs and then succeeds.',
     'Create or delete partitions more slowly, or raise the quota.',
   ),
-  PRODUCER_FENCED: failure('another producer took over the transactional.id, or the transaction timed out', CHECK_PRODUCER),
+  PRODUCER_FENCED: OLD_EPOCH,
   RESOURCE_NOT_FOUND: failure('the resource does not exist', READ_MESSAGE),
   DUPLICATE_RESOURCE: failure('the request names the same resource twice', 'Send one request for each change to a resource.'),
   UNACCEPTABLE_CREDENTIAL: failure('the SCRAM credential is not acceptable', 'Use a non-empty user name, and 4096 to 16384 iterations.'),

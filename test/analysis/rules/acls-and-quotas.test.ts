@@ -140,7 +140,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'an ALLOW may be for an unseen login',
     [ops(listed(BOB)), withUnseenLogin(refused)],
-    /its user is unknown\. ACLs allow this to "User:bob", so/,
+    /its user is unknown\. ACLs allow this to "User:bob"\..* Probably the client is another user\.$/,
     false,
   ],
   [
@@ -206,7 +206,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
         describe(3, 'topic:orders', [], { errorCode: DENIED }),
       ),
     ],
-    /probably the first ACL on topic "orders".* allow\.everyone\.if\.no\.acl\.found/,
+    /allow\.everyone\.if\.no\.acl\.found.* Probably the new ACL was the first on topic "orders"/,
     true,
   ],
 ];

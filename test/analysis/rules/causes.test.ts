@@ -111,7 +111,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   ],
   'a change is the likely cause for a topic known only by id': [
     [ops(compact), keyless(3)],
-    /^change-broke-requests.*not proven, because the requests have only a topic id/,
+    /^change-broke-requests.*Probably the change caused this, although the requests have only a topic id/,
   ],
   'not if the errors began much later': [[ops(compact), keyless(30)], /^records-refused/, /^config-changed/],
   'not if two topics were changed': [
@@ -121,7 +121,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   ],
   "a user's quota is the likely cause where the login was not captured": [
     [connectionFrom('ops', [userQuota], { server: BROKER_3 }), throttled],
-    /^change-broke-requests.*not proven, because the login/,
+    /^change-broke-requests.*Probably the change caused this, although the login/,
   ],
   'not on a listener without logins': [[ops(userQuota), throttled], /^cluster-changed/, /^throttled/],
   'the first ACL of a transactional id locks its producer out': [

@@ -197,8 +197,8 @@ export const configScenes: readonly Scene[] = [
     trigger: [ops(set(1, 'vendor.key', hour), describeAll(2, 'topic:orders'))],
     script:
       'notice: DescribeConfigs did not list vendor.key of topic "orders" after a change | ' +
-      'Client "ops" set vendor.key of topic "orders", probably with no effect. ' +
-      'The change was accepted, but the key is missing from a later description of all configs.',
+      'Client "ops" set vendor.key of topic "orders". ' +
+      'The change was accepted, but the key is missing from a later description of all configs. Probably the broker ignores the key, so the change had no effect.',
     also: ['config-changed'],
     nearMiss: [ops(set(1, 'vendor.key', hour), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }], { keys: ['flush.ms'] }))],
   },
@@ -480,7 +480,7 @@ export const configScenes: readonly Scene[] = [
     trigger: [oncall(retention(1, week), retention(20, hour, OWN)), ops({ ...set(2, 'retention.ms', hour), response: null })],
     script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
-      'Client "ops" probably cut retention.ms of topic "orders" from 7 days to 1 hour. No response confirms the request. ' +
+      'Client "ops" may have cut retention.ms of topic "orders" from 7 days to 1 hour. No response confirms the request. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
       'As far as the capture shows, the value was still 1 hour at its end, 18 s later.',
     nearMiss: [oncall(retention(1, week)), ops({ ...set(2, 'retention.ms', hour), response: null })],
@@ -504,7 +504,7 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
       'Client "oncall" set segment.ms of topic "orders" to 1 hour. ' +
-      'Client "ops" undid that client\'s changes twice, the first time after 2 s. ' +
+      'Client "ops" reverted that client\'s changes twice, the first time after 2 s. The last of these changes was by client "ops". ' +
       'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
   },
@@ -515,8 +515,7 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Config retention.ms of topic "orders" still had its old value after a change | ' +
       'Client "ops" set retention.ms of topic "orders" to 1 hour. ' +
-      "The change was accepted, but 18 s later the value was still 7 days (Kafka's default). " +
-      'Either the change had no effect, or a request outside the capture undid it.',
+      "The change was accepted, but 18 s later the value was still 7 days (Kafka's default).",
     nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
   },
   {

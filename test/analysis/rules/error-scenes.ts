@@ -1,4 +1,5 @@
 import { aclChange, connectionFrom, createTopic, deleteTopic, exchange, OK, ordersMetadata, quota } from '../cluster-lab.ts';
+import { range } from '../group-lab.ts';
 import {
   alter,
   describe,
@@ -38,6 +39,7 @@ const password = (mechanism: number) =>
   );
 const coordinator = (at: number, keyType: number, errorCode: number) =>
   exchange(at, 'FindCoordinator', 3, { key: 'billing', keyType }, { errorCode, nodeId: -1, host: '', port: -1 });
+const brokers = (count: number) => range(count).map((index): [number, string, number] => [index + 1, `10.0.0.${index + 1}`, 9092]);
 const followerFetch = (errorCode: number) => fetch(1, {}, { 'orders-0': { errorCode } }, { fields: { replicaId: 2 } });
 const polling = (node: number, clusterId: string) =>
   connectionFrom(
@@ -76,6 +78,10 @@ function about(api: string, version: number, errorCode = 0, fields = {}): Script
   return ops(exchange(2, api, version, request, { topics, results: topics, responses: topics, replicaElectionResults: topics }));
 }
 
+/** A DeleteRecords request, after which the log starts at offset 5. */
+const deleteBefore = (offset: number) =>
+  about('DeleteRecords', 2, 0, { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, offset }] }] });
+
 /** An AlterClientQuotas request for two users. The response lists the entries in the reverse order of the request. */
 function twoQuotas(errorCode: number): ScriptedConnection {
   const entry = (entityName: string, code: number) => ({
@@ -94,9 +100,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'max.message.bytes, unlike segment.bytes',
     trigger: [ops(set(2, 'max.message.bytes', '2048')), connectionFrom('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
     script:
-      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was set | ' +
+      'problem: Produce failed twice after max.message.bytes of topic "orders" was set | ' +
       'Client "ops" set max.message.bytes of topic "orders" to 2 KiB. ' +
-      'Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. ' +
+      'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
+      'The cluster refused up to 4 records (a resent record counts each time). ' +
       'This lasted until client "oncall" removed the override, when the new value had held for 5 s. ' +
       'At the end of the capture, max.message.bytes was the default.',
     also: ['records-refused', 'config-changed'],
@@ -107,9 +114,10 @@ export const errorScenes: readonly Scene[] = [
     about: 'a limit that the batch had met, unlike one that it exceeded anyway',
     trigger: [ops(has('max.message.bytes', '4096'), set(2, 'max.message.bytes', '1024')), tooLarge],
     script:
-      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was changed | ' +
+      'problem: Produce failed twice after max.message.bytes of topic "orders" was changed | ' +
       'Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. ' +
-      'Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded. ' +
+      'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
+      'The cluster refused up to 4 records (a resent record counts each time). Later requests succeeded. ' +
       'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
@@ -119,9 +127,10 @@ export const errorScenes: readonly Scene[] = [
     about: "the brokers' default, unless the topic overrides it",
     trigger: [ops(set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
     script:
-      'problem: The cluster refused 4 records after message.max.bytes of all brokers was set | ' +
+      'problem: Produce failed twice after message.max.bytes of all brokers was set | ' +
       'Client "ops" set message.max.bytes of all brokers to 1 KiB. ' +
-      'Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded. ' +
+      'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
+      'The cluster refused up to 4 records (a resent record counts each time). Later requests succeeded. ' +
       'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
@@ -143,9 +152,9 @@ export const errorScenes: readonly Scene[] = [
     about: 'compaction, unless it was undone long before',
     trigger: [ops(set(2, 'cleanup.policy', 'compact')), shop(write(30, 87))],
     script:
-      'problem: The cluster refused 2 records after cleanup.policy of topic "orders" was set | ' +
+      'problem: Produce failed once after cleanup.policy of topic "orders" was set | ' +
       'Client "ops" set cleanup.policy of topic "orders" to compact. ' +
-      'Then the cluster refused 2 records from client "shop" with INVALID_RECORD. ' +
+      'Then Produce from client "shop" failed once with INVALID_RECORD. The cluster refused 2 records. ' +
       'As far as the capture shows, the value was still compact at its end, 28 s later.',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'cleanup.policy', 'compact'), set(4, 'cleanup.policy', 'delete')), shop(write(30, 87))],
@@ -155,9 +164,9 @@ export const errorScenes: readonly Scene[] = [
     about: 'a deleted ACL, unlike one for another operation',
     trigger: [ops(aclChange(2, 'DeleteAcls'), aclChange(5, 'CreateAcls')), denied],
     script:
-      'problem: The cluster refused 2 records after an ACL on topic "orders" was deleted | ' +
+      'problem: Produce failed once after an ACL on topic "orders" was deleted | ' +
       'Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". ' +
-      'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
+      'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
       'This lasted until client "ops" created the ACL again. The change held for 3 s, and at the end of the capture the ACL existed.',
     also: ['right-missing', 'cluster-changed'],
     nearMiss: [ops(aclChange(2, 'DeleteAcls', { operation: 11 })), denied],
@@ -167,9 +176,9 @@ export const errorScenes: readonly Scene[] = [
     about: 'a DENY on a prefix, unlike one on another',
     trigger: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'ord' })), denied],
     script:
-      'problem: The cluster refused 2 records after an ACL on topic "ord" (a prefix) was created | ' +
+      'problem: Produce failed once after an ACL on topic "ord" (a prefix) was created | ' +
       'Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). ' +
-      'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
+      'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
       'As far as the capture shows, the change still held at its end, 1 s later.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
@@ -179,12 +188,12 @@ export const errorScenes: readonly Scene[] = [
     about: 'the first ACL of a topic, unlike a further one',
     trigger: [ops(aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
     script:
-      'problem: The cluster refused 2 records after an ACL on topic "orders" was created | ' +
+      'problem: Produce failed once after an ACL on topic "orders" was created | ' +
       'Client "ops" created an ACL that allows "User:bob" WRITE on topic "orders". ' +
-      'It was probably the first ACL on topic "orders", but the capture shows only some of the ACLs. ' +
+      'The capture shows only some of the ACLs. ' +
       'With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. ' +
-      'Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. ' +
-      'As far as the capture shows, the change still held at its end, 1 s later.',
+      'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
+      'As far as the capture shows, the change still held at its end, 1 s later. Probably the new ACL was the first on topic "orders".',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
   },
@@ -247,6 +256,13 @@ export const errorScenes: readonly Scene[] = [
     trigger: [about('DeleteRecords', 2)],
     script: 'problem: Records of topic "orders" were deleted | Client "ops" deleted records of topic "orders".',
     nearMiss: [about('DeleteRecords', 2, DENIED)],
+  },
+  {
+    code: 'records-deleted',
+    about: 'up to the high watermark, unlike before the log start',
+    trigger: [deleteBefore(-1)],
+    script: /^problem: Records of topic "orders" were deleted/,
+    nearMiss: [deleteBefore(3)],
   },
   {
     code: 'records-deleted',
@@ -325,21 +341,28 @@ export const errorScenes: readonly Scene[] = [
     about: 'acks=0, by closing',
     trigger: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server' })],
     script:
-      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. The records were probably refused and are lost, since a broker has no other way to report an error with acks=0.',
+      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. With acks=0, closing the connection is a broker\'s only way to report an error. Probably the records were refused, and are lost.',
     nearMiss: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
   },
   {
     code: 'records-refused',
     about: 'acks=0, with a batch that is far larger than the others',
     trigger: [closedAfter(10, 10, 5000)],
-    script: /while 2 other such requests had at most .* exceed the size limit of the topic/,
+    script: /while 2 other such requests had at most .* Probably the batches were refused for exceeding the topic's max.message.bytes/,
+    nearMiss: [connectionFrom('shop', [fireAndForget])],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, with a large batch that is within the limit of the topic',
+    trigger: [ops(has('max.message.bytes', '10000')), closedAfter(10, 10, 5000)],
+    script: /2 other such requests had at most .* Probably the records were refused, and are lost\.$/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {
     code: 'records-refused',
     about: 'acks=0, with batches of one size',
     trigger: [closedAfter(5000, 5000, 5000)],
-    script: /such a Produce once\. The records .* with acks=0\.$/,
+    script: /such a Produce once\. With acks=0, [^.]*\. Probably the records were refused, and are lost\.$/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {
@@ -394,8 +417,22 @@ export const errorScenes: readonly Scene[] = [
     about: 'no coordinator for long, unlike for a moment',
     trigger: [shop(...each(10, (at) => coordinator(at, 1, 15)))],
     script:
-      'problem: FindCoordinator from client "shop" failed with COORDINATOR_NOT_AVAILABLE | FindCoordinator from client "shop" failed 10 times in 9 s with COORDINATOR_NOT_AVAILABLE. Probably the internal topic __transaction_state has no leader, or transaction.state.log.replication.factor exceeds the number of brokers.',
+      'problem: FindCoordinator from client "shop" failed with COORDINATOR_NOT_AVAILABLE | FindCoordinator from client "shop" failed 10 times in 9 s with COORDINATOR_NOT_AVAILABLE. A coordinator is the leader of a partition of the internal topic __transaction_state.',
     nearMiss: [shop(...each(3, (at) => coordinator(at, 1, 15)))],
+  },
+  {
+    code: 'request-refused',
+    about: 'no coordinator with one broker',
+    trigger: [shop(metadata(0, brokers(1)), ...each(10, (at) => coordinator(at, 0, 15)))],
+    script: /Probably that topic cannot be created, because offsets.topic.replication.factor exceeds the 1 broker in Metadata\.$/,
+    nearMiss: [shop(metadata(0, brokers(1)))],
+  },
+  {
+    code: 'request-refused',
+    about: 'no coordinator, although there are enough brokers',
+    trigger: [shop(metadata(0, brokers(3)), ...each(10, (at) => coordinator(at, 0, 15)))],
+    script: /of the internal topic __consumer_offsets\.$/,
+    nearMiss: [shop(metadata(0, brokers(3)))],
   },
   {
     code: 'request-refused',
@@ -410,7 +447,7 @@ export const errorScenes: readonly Scene[] = [
     about: 'a mistyped name is a notice',
     trigger: [ops(describe(1, 'topic:order', [], { errorCode: 3 }))],
     script:
-      'notice: DescribeConfigs for topic "order" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "ops" for topic "order" failed once with UNKNOWN_TOPIC_OR_PARTITION. The broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster.',
+      'notice: DescribeConfigs for topic "order" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "ops" for topic "order" failed once with UNKNOWN_TOPIC_OR_PARTITION. The broker has no topic of this name.',
     nearMiss: [ops(describe(1, 'topic:orders', []))],
   },
   {
@@ -442,8 +479,18 @@ export const errorScenes: readonly Scene[] = [
     about: 'unless the request forbids it',
     trigger: [shop(ordersMetadata(1, { errorCode: 3, allowAutoTopicCreation: true }), ordersMetadata(2))],
     script:
-      'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. The topic existed within seconds, so a broker probably auto-created it (auto.create.topics.enable).',
+      'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. The topic existed within seconds. Probably a broker auto-created it (auto.create.topics.enable).',
     nearMiss: [shop(ordersMetadata(1, { errorCode: 3 }), ordersMetadata(2))],
+  },
+  {
+    code: 'topic-by-asking',
+    about: 'without blaming a broker that does not create topics',
+    trigger: [
+      ops(describe(0, 'broker:1', [{ key: 'auto.create.topics.enable', value: 'false', source: 4 }])),
+      shop(ordersMetadata(1, { errorCode: 3, allowAutoTopicCreation: true }), ordersMetadata(2)),
+    ],
+    script: /The topic existed within seconds\. For broker 1, auto.create.topics.enable was false \(static broker config\)\.$/,
+    nearMiss: [shop(ordersMetadata(2))],
   },
   {
     code: 'request-refused',

@@ -91,7 +91,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'of a split batch, only the record that is too large by itself is lost',
     trigger: [on(1, tooLarge, part(1, 0, 7), part(2, 7, 1, MESSAGE_TOO_LARGE))],
     script:
-      'problem: Produce to topic "orders" failed for 1 record with MESSAGE_TOO_LARGE | The cluster refused 1 record from client "writer" for topic "orders" with MESSAGE_TOO_LARGE within 2 s. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 78 bytes.',
+      'problem: Produce to topic "orders" failed twice with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed twice in 2 s with MESSAGE_TOO_LARGE. The cluster refused 1 record. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 78 bytes.',
     nearMiss: accepted,
   },
   {
@@ -99,7 +99,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'newer records under the same sequence numbers are no split',
     trigger: [on(1, tooLarge, part(1, 0, 4, 0, NOW + 1), part(2, 4, 4, 0, NOW + 2))],
     script:
-      'problem: Produce to topic "orders" failed for 8 records with MESSAGE_TOO_LARGE | The cluster refused 8 records from client "writer" for topic "orders" with MESSAGE_TOO_LARGE. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes. Later requests succeeded.',
+      'problem: Produce to topic "orders" failed once with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed once with MESSAGE_TOO_LARGE. The cluster refused 8 records. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes. Later requests succeeded.',
     nearMiss: accepted,
   },
   {
@@ -115,7 +115,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'without idempotence, records of one millisecond prove no split',
     trigger: [on(1, dated(0, 8, 0, 0, MESSAGE_TOO_LARGE), dated(1, 4, 0, 0), dated(2, 4, 0, 0))],
     script:
-      'problem: Produce to topic "orders" failed for 8 records with MESSAGE_TOO_LARGE | The cluster refused 8 records from client "writer" for topic "orders" with MESSAGE_TOO_LARGE. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes. Later requests succeeded.',
+      'problem: Produce to topic "orders" failed once with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed once with MESSAGE_TOO_LARGE. The cluster refused 8 records. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes. Later requests succeeded.',
     nearMiss: accepted,
   },
   {
@@ -158,7 +158,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'seconds, and retention follows; not records without a timestamp',
     trigger: [on(1, write(0, 5, { timestamp: NOW / 1000 }), write(9, 1, { timestamp: NOW / 1000 }, { baseOffset: 5, logStartOffset: 5 }))],
     script:
-      /^problem: .* \| Client "writer" wrote 6 records to topic "orders" .*1700000000, which is in 1970.* in seconds .*log start offset/,
+      /^problem: .* \| Client "writer" wrote 6 records to topic "orders" .*1700000000, which is in 1970.*log start offset.* Probably the timestamps are in seconds/,
     nearMiss: [on(1, write(0, 5, { timestamp: -1 }))],
   },
   {

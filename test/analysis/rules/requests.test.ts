@@ -278,3 +278,7 @@ for (const [about, script, expected] of severities) {
     );
   });
 }
+
+test('DeleteRecords for offset 0 succeeds on a real broker, and is no finding', async (t) => {
+  t.deepEqual(await findingsIn('test/data/findings/delete-records-at-offset-0.pcap.gz'), []);
+});

@@ -512,7 +512,7 @@ export const trafficScenes: readonly Scene[] = [
       ),
     ],
     script:
-      /^notice: Partition 1 of topic "orders" received 88 % .* 300 of the 340 records written to the 3 partitions in the capture\. All came from client "writer"\. .* in the producer\.$/,
+      /^notice: Partition 1 of topic "orders" received 88 % .* 300 of the 340 records written to the 3 partitions in the capture\. All came from client "writer"\.$/,
     nearMiss: [
       connectionOnPort(
         'writer',
@@ -532,7 +532,7 @@ export const trafficScenes: readonly Scene[] = [
         leaders(11, 1, 1, 1),
       ),
     ],
-    script: /300 of the 300 records written to the topic's 3 partitions.* The sticky partitioner/,
+    script: /300 of the 300 records written to the topic's 3 partitions.* records without a key normally stick to one partition/,
     nearMiss: [
       connectionOnPort(
         'writer',

@@ -19,7 +19,7 @@ import type { Failure } from '../../entities/failures.ts';
 import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Sentences } from '../rule.ts';
+import type { Finding, Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 
 /** A refused request, and what the ACLs that the capture shows say about it. */
@@ -31,6 +31,7 @@ export type Refusal = AclDecision & {
 };
 
 export const UNKNOWN_USER = plain("the client's login is not in the capture, so its user is unknown");
+const SOME_ACLS = plain('the capture shows only some of the ACLs');
 
 /** Null where the resource's name isn't known. */
 export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
@@ -47,8 +48,14 @@ export function possibleDenials({ ofOneUser }: Refusal): Acl[] {
   return ofOneUser.filter(({ permission }) => permission === 'DENY');
 }
 
-/** The `acl` that decided the request, or else the closest one, with sentences on why. No sentences if the capture shows no ACLs. */
-export function explainRefusal(cluster: Cluster, refusal: Refusal): { readonly sentences: Sentences; readonly acl?: Acl | undefined } {
+interface Explanation extends Pick<Finding, 'probableCause'> {
+  readonly sentences: Sentences;
+  /** The ACL that decided the request, or else the closest one. */
+  readonly acl?: Acl | undefined;
+}
+
+/** Why a request was refused. No sentences if the capture shows no ACLs. */
+export function explainRefusal(cluster: Cluster, refusal: Refusal): Explanation {
   const { outcome, acl } = refusal;
   if (outcome === 'denied') return { acl, sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`] };
   const [denial, ...others] = possibleDenials(refusal);
@@ -61,32 +68,36 @@ export function explainRefusal(cluster: Cluster, refusal: Refusal): { readonly s
     ];
     return { acl: denial, sentences };
   }
-  if (acl === undefined) return explainNoMatch(cluster, refusal);
-  return { acl, sentences: [message`an ACL ${grantMessage(acl)}`, whyAllowFailed(cluster, refusal, acl)] };
+  return acl === undefined ? explainNoMatch(cluster, refusal) : explainFailedAllow(cluster, refusal, acl);
 }
 
-function whyAllowFailed(cluster: Cluster, { failure: { origin, latest }, access }: Refusal, acl: Acl): Message {
+function explainFailedAllow(cluster: Cluster, { failure: { origin, latest }, access }: Refusal, acl: Acl): Explanation {
+  const explained = (fact: Message, probableCause?: Message) => ({
+    acl,
+    sentences: [message`an ACL ${grantMessage(acl)}`, fact],
+    probableCause,
+  });
   const periods = accessControlAt(cluster, origin.server).acls.periodsOf(acl);
   const isJustCreated = periods.some(
     ({ isChange, entry, first }) =>
       isChange && entry !== null && elapsed(first, origin.first) >= 0 && elapsed(first, latest.first) < PROPAGATION_MILLIS,
   );
-  if (isJustCreated) return message`it had just been created, so the broker had probably not applied it yet`;
+  if (isJustCreated) return explained(message`it had just been created`, message`the broker had not applied the ACL yet`);
   if (!periods.some(({ first }) => elapsed(first, origin.first) >= 0))
-    return message`the capture shows that ACL only after the refusal, so it was probably created in between`;
+    return explained(message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
   return showsAllAclsOn(cluster, origin.server, access)
-    ? message`no listed ACL denies that, so the broker may see another principal or address, or use another authorizer`
-    : message`the capture shows only some of the ACLs, so a DENY may override it`;
+    ? explained(message`no listed ACL denies that`)
+    : explained(SOME_ACLS, message`a DENY that the capture does not show overrides the ACL`);
 }
 
-function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access, ofOneUser }: Refusal) {
+function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access, ofOneUser }: Refusal): Explanation {
   const { acls } = accessControlAt(cluster, origin.server);
   if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
   const isComplete = showsAllAclsOn(cluster, origin.server, access);
-  const caveat = !isComplete && message`the capture shows only some of the ACLs`;
+  const caveat = !isComplete && SOME_ACLS;
   if (ofOneUser.length > 0) {
     const users = say.listed(ofOneUser.map(({ principal }) => say.principal(principal)));
-    return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}, so the client is probably another user`, caveat] };
+    return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}`, caveat], probableCause: message`the client is another user` };
   }
   const allows = acls.entriesAt({ at: origin.first }).filter(({ permission }) => permission === 'ALLOW');
   const acl = nearestBy(allows, (each) => ({

@@ -54,13 +54,13 @@ export function configsInShort(changes: readonly ConfigChange[]): Message {
   return message`${keysInShort(changes)} of ${resourcesInShort(changes)}`;
 }
 
-/** The subject of a sentence about a change. It ends in "probably" if no response confirms the request. */
+/** The subject of a sentence about a change. It ends in "may have" if no response confirms the request. */
 export function authorMessage({ by }: ConfigChange): Message {
   if (by === null) return plain('somebody whose request was not seen');
-  return message`${say.actor(by)}${isAccepted(by) ? '' : ' probably'}`;
+  return message`${say.actor(by)}${isAccepted(by) ? '' : ' may have'}`;
 }
 
-/** The sentence that explains the "probably" of {@link authorMessage}. */
+/** The sentence that explains the "may have" of {@link authorMessage}. */
 export function unconfirmedSentence({ by }: ConfigChange): Message | null {
   return by === null || isAccepted(by) ? null : plain('no response confirms the request');
 }

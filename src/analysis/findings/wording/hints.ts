@@ -1,15 +1,16 @@
 import { nearest } from '../../../base/text/nearest.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
+import type { Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { DESCRIBE_CONFIGS, FIND_COORDINATOR } from '../../../protocol/schema/api-keys.ts';
 import { configKey, configKeys, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs/key-table.ts';
-import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import type { Broker } from '../../entities/brokers.ts';
+import { type Broker, brokerCount } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
@@ -23,8 +24,11 @@ const [INCONSISTENT_GROUP_PROTOCOL] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL'
 
 /** An explanation of an error that is more specific than the meaning of its code. */
 export interface Hint {
-  readonly sentence: Message;
-  /** The broker and topic configs that the sentence names. */
+  /** What the capture shows. */
+  readonly sentence?: Message;
+  /** See `Finding.probableCause`. */
+  readonly probableCause?: Message | false;
+  /** The broker and topic configs that the hint names. */
   readonly configKeys?: readonly string[];
   /** For errors of DescribeConfigs: the `hint` member of a `refusal` row. Scripts may match it, so its words must not change. */
   readonly ofRefusalRow?: Message;
@@ -36,7 +40,8 @@ export function hintOf(
   { code, origin, resource, details, broker, topic, group }: Failure,
   last: PacketPosition,
 ): Hint | null {
-  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(details.transactionalId !== null);
+  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR)
+    return coordinatorHint(cluster, origin, details.transactionalId !== null);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (resource === null) return null;
   if (code === UNKNOWN_TOPIC && topic !== null) return unknownTopicHint(cluster, topic, last);
@@ -45,7 +50,11 @@ export function hintOf(
   if (code === INVALID_TOPIC) return inBothPlaces(message`no topic can have this name`);
   if (code !== INVALID_REQUEST || resource.typeName === 'TOPIC') return null;
   if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(broker, origin.server, resource.name);
-  return details.message === null ? inBothPlaces(message`the broker may be too old for resources of this type`) : null;
+  if (details.message !== null) return null;
+  return {
+    probableCause: message`the broker is too old for resources of this type`,
+    ofRefusalRow: message`the broker may be too old for resources of this type`,
+  };
 }
 
 function inBothPlaces(sentence: Message): Hint {
@@ -59,12 +68,20 @@ function assignorHint(cluster: Cluster, group: Group, at: PacketPosition): Hint 
   return { sentence: message`the member has no assignor or protocol type in common with the group, which ${uses}` };
 }
 
-function coordinatorHint(isForTransactions: boolean): Hint {
+/** A broker creates the internal topic on demand, which fails while there are too few brokers (`AutoTopicCreationManager`). */
+function coordinatorHint(cluster: Cluster, { server }: Origin, isForTransactions: boolean): Hint {
   const [topic, key] = isForTransactions
     ? (['__transaction_state', 'transaction.state.log.replication.factor'] as const)
     : (['__consumer_offsets', 'offsets.topic.replication.factor'] as const);
+  const own = cluster.configs.ofBrokerAt(server);
+  const factor = Number((own && cluster.configs.valueAt(own, key, undefined, server))?.value ?? configKey(BROKER, key)?.default);
+  const brokers = brokerCount(cluster);
+  const hasTooFewBrokers = brokers > 0 && brokers < factor && cluster.topics.partitionCount(topic, server) === null;
   return {
-    sentence: message`probably the internal topic ${topic} has no leader, or ${say.configKey(key)} exceeds the number of brokers`,
+    sentence: message`a coordinator is the leader of a partition of the internal topic ${topic}`,
+    probableCause:
+      hasTooFewBrokers &&
+      message`that topic cannot be created, because ${say.configKey(key)} exceeds the ${say.counted(brokers, 'broker')} in Metadata`,
     configKeys: [key],
   };
 }
@@ -80,10 +97,9 @@ function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition):
     return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
   const since = topic.stateOf(0)?.since;
   return {
-    sentence:
-      since && isAfter(since, last)
-        ? message`the broker did not know the topic or the partition, but a later Metadata response lists the topic`
-        : message`the broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster`,
+    sentence: since
+      ? message`the broker did not know the topic or the partition, but ${isAfter(since, last) ? 'a later' : 'an earlier'} Metadata response lists the topic`
+      : message`the broker has no topic of this name`,
     ofRefusalRow: message`the broker has no topic of this name: misspelt, deleted, or of another cluster`,
   };
 }

@@ -14,15 +14,20 @@ import {
   userOfQuota,
 } from '../../inference/requests/quota-decisions.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Sentences } from '../rule.ts';
+import type { Finding, Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { UNKNOWN_USER } from './acl-sentences.ts';
 
-/**
- * Sentences on the quota that applied to a throttled client, or else on the closest one, and the `quotas` that they name. No sentences if
- * the capture shows no quotas.
- */
-export function explainThrottle(cluster: Cluster, failure: Failure): { readonly sentences: Sentences; readonly quotas: readonly Quota[] } {
+interface Explanation extends Pick<Finding, 'probableCause'> {
+  readonly sentences: Sentences;
+  /** The quotas that the sentences name. */
+  readonly quotas: readonly Quota[];
+}
+
+const SOME_QUOTAS = plain('the capture shows only some of the quotas');
+
+/** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
+export function explainThrottle(cluster: Cluster, failure: Failure): Explanation {
   const { origin } = failure;
   const keys = quotaKeysOf(origin.apiKey);
   const [[quota, overridden] = [], [alternative] = []] = keys
@@ -37,10 +42,9 @@ export function explainThrottle(cluster: Cluster, failure: Failure): { readonly 
       message`${quotaMessage(quota)} applies to the client, and is ${quotaValueMessage(quota)}`,
       overridden &&
         message`it takes precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which has no effect on this client`,
-      alternative && message`the throttling may also come from ${quotaMessage(alternative)}, which is ${quotaValueMessage(alternative)}`,
-      sentFarLessThan(cluster, quota, failure) &&
-        message`the client sent far less than its ${plain(quota.key)}, so either other clients share that quota or another one throttled it`,
-      !isCertain && message`the capture shows only some of the quotas, so one that it does not show may take precedence`,
+      alternative && message`${quotaMessage(alternative)} also applies, and is ${quotaValueMessage(alternative)}`,
+      sentFarLessThan(cluster, quota, failure) && message`in the capture, the client sent far less than its ${plain(quota.key)}`,
+      !isCertain && SOME_QUOTAS,
     ],
     quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
   };
@@ -57,7 +61,7 @@ function explainUnknownUser(cluster: Cluster, { origin }: Failure, possible: rea
       others.length > 0 &&
         message`there are also quotas for ${say.plural(others.length, 'user')} ${say.listed(others.map((name) => typed('user', name ?? '')))}`,
       fallback && message`for a user without such a quota, ${quotaMessage(fallback)} applies, which is ${quotaValueMessage(fallback)}`,
-      !showsAllQuotasBefore(cluster, origin, (fallback ?? first).key, fallback) && message`the capture shows only some of the quotas`,
+      !showsAllQuotasBefore(cluster, origin, (fallback ?? first).key, fallback) && SOME_QUOTAS,
     ],
     quotas: fallback ? [first, fallback] : [first],
   };
@@ -79,10 +83,11 @@ function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly st
   return {
     sentences: [
       isCertain
-        ? message`none of the cluster's quotas applies to the client, so the limit probably comes from a plugin or from the provider`
-        : message`the capture shows only some of the quotas, and none that is known to apply to the client`,
+        ? message`none of the cluster's quotas applies to the client`
+        : message`${SOME_QUOTAS}, and none that is known to apply to the client`,
       nearest && message`the nearest is ${quotaMessage(nearest)}, but ${say.listed(reasonsOf(nearest))}`,
     ],
+    probableCause: isCertain && message`the limit comes from a quota plugin, such as that of a managed service`,
     quotas: nearest ? [nearest] : [],
   };
 }

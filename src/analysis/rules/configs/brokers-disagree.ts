@@ -21,6 +21,11 @@ export const brokersDisagree: Rule = {
   docs: {
     title: 'Brokers disagree on a config',
     what: 'Brokers of one cluster report different values for a config of a topic, and no change that is still spreading explains that.',
+    causes: [
+      "The topic has no override, and the brokers' properties files differ.",
+      'The topic has no override, and the default was set on only some of the brokers.',
+      'A broker no longer receives metadata from the controller.',
+    ],
     routineWhen: 'A new default is being rolled out, broker by broker.',
     action:
       'Compare the brokers with kafka-dissect diff --left broker:1 --right broker:2. Choose the value with care, because a shorter ' +

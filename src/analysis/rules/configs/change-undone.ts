@@ -1,4 +1,4 @@
-import { grouped, maxOf } from '../../../base/collections.ts';
+import { grouped, maxOf, unique } from '../../../base/collections.ts';
 import { agree } from '../../../configs/values.ts';
 import { valuesMessage } from '../../../configs/wording.ts';
 import { message } from '../../../contract/message.ts';
@@ -16,10 +16,9 @@ export const changeUndone: Rule = {
   docs: {
     title: 'Conflicting config changes',
     what: 'Two clients keep overwriting the same config, each with its own value.',
+    causes: ['One of the clients is a reconciler, such as a Kubernetes operator or Terraform, which restores its desired state.'],
     routineWhen: 'Two scheduled jobs are meant to switch the value back and forth.',
-    action:
-      'One of the clients is probably a reconciler, such as a Kubernetes operator or Terraform. Change the value in its desired ' +
-      'state.',
+    action: 'Agree on one value. If one of the clients is a reconciler, change the value in its desired state.',
   },
   *find(cluster) {
     for (const conflicts of grouped(conflictingWrites(cluster), ([one, other]) => [senderKeyOf(cluster, one), other?.by?.client.serial])) {
@@ -29,17 +28,17 @@ export const changeUndone: Rule = {
       const values = conflicts.length === 1 ? valuesMessage(original) : '';
       const delay = say.duration(elapsed(original.at, undo.at));
       const isUndone = conflicts.every((series) => series.every(({ to }, index) => index % 2 === 0 || agree(to, series[1]?.to ?? to)));
+      const lastWrites = conflicts.map((series) => series.at(-1) ?? series[0]);
+      const [lastAuthor, ...others] = unique(lastWrites, ({ by }) => by?.client);
       yield {
         ...changeFinding(cluster, changes),
         title: message`two clients keep overwriting ${configsInShort(changes)}`,
         text: [
           message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
-          message`${authorMessage(undo)} ${isUndone ? 'undid' : 'overwrote'} that client's changes ${say.times(count)}, the first time after ${delay}`,
+          message`${authorMessage(undo)} ${isUndone ? 'reverted' : 'replaced'} that client's changes ${say.times(count)}, the first time after ${delay}`,
           unconfirmedSentence(original) ?? unconfirmedSentence(undo),
-          ...endSentences(
-            cluster,
-            conflicts.map((series) => series.at(-1) ?? series[0]),
-          ),
+          lastAuthor && others.length === 0 && message`the last of these changes was by ${say.client(lastAuthor)}`,
+          ...endSentences(cluster, lastWrites),
         ],
         count,
         harm: { kind: 'failed', count },

@@ -32,8 +32,15 @@ export const changeWithoutEffect: Rule = {
   docs: {
     title: 'Config change without effect',
     what:
-      'A config change was accepted, but does not apply. The key belongs to topics or clients and was set on brokers, or a later ' +
-      'complete description lacks it. Or a broker still reported the old value more than 10 seconds later. It also reports a value that a broker describes but ignores, such as a throttle in server.properties.',
+      'A config change was accepted, but a later description lacks the key, or still has the old value after more than 10 seconds. ' +
+      'The finding also reports keys and values that brokers accept but ignore.',
+    causes: [
+      'The key belongs to topics or clients, and was set on brokers.',
+      'The value is set where brokers do not read it, such as a throttle in server.properties.',
+      'A request outside the capture undid the change.',
+      'The broker lags behind the controller.',
+      'A managed service or another implementation of Kafka ignores the key.',
+    ],
     routineWhen: 'A plugin reads the key, a managed service hides it, or a request outside the capture restored the value.',
     action:
       'Run explain with the key. Before setting the right key on brokers, check that the value suits every topic without an ' +
@@ -109,7 +116,6 @@ function describeContradicted(changes: Changes, { configs }: Cluster) {
     text: [
       message`${actionOf(changes)}${wanted}`,
       message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
-      plain('either the change had no effect, or a request outside the capture undid it'),
       end &&
         isOneResource &&
         !isSameValue(end.value, from.value) &&
@@ -131,10 +137,11 @@ function describeMissing(changes: Changes) {
   return {
     title: message`DescribeConfigs did not list ${configsInShort(changes)} after a change`,
     text: [
-      message`${actionOf(changes)}, probably with no effect`,
+      actionOf(changes),
       message`the change was accepted, but ${isOneKey ? 'the key is' : 'the keys are'} missing from a later description of all configs`,
       misplacedSentence(changes[0]),
     ],
+    probableCause: message`the broker ignores ${isOneKey ? 'the key' : 'the keys'}, so the change had no effect`,
   };
 }
 

@@ -1,15 +1,17 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
+import { isAfter, spanOf } from '../../../origin/instants.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import type { Topic } from '../../entities/topics.ts';
+import { logsOf, type Topic } from '../../entities/topics.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { ACKS_ALL } from '../../model/traffic.ts';
 
 const KEY = 'min.insync.replicas';
 
@@ -33,7 +35,9 @@ export const replicasShort: Rule = {
         title: message`config ${say.configKey(KEY)} of ${resourcesInShort(alike)} exceeds the replication factor`,
         text: [
           message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
-          plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
+          alike.some((each) => acceptedAcksAll(cluster, each.topic, each.required.at))
+            ? message`a write with acks=all was still accepted, with only ${say.counted(replicas, 'replica')}`
+            : plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
         ],
         about: { topics, configKeys: [KEY] },
         count: alike.length,
@@ -45,6 +49,13 @@ export const replicasShort: Rule = {
     }
   },
 };
+
+/** Whether the latest write that partition 0 accepted had acks=all, and came after `since`. */
+function acceptedAcksAll(cluster: Cluster, topic: Topic, since: PacketPosition): boolean {
+  const write = logsOf(cluster).get(topic.partition(0))?.producer;
+  if (!write || !isAfter(write.first, since)) return false;
+  return topic.flows.some(({ origin, acks }) => origin.client === write.client && acks === ACKS_ALL);
+}
 
 /** Whether no partition is known to have another number of replicas. */
 function hasReplicas(topic: Topic, count: number): boolean {

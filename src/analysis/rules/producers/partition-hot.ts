@@ -18,10 +18,15 @@ export const partitionHot: Rule = {
   docs: {
     title: 'Hot partition',
     what: 'One partition receives far more records than any other of its topic. One broker and one consumer have to handle that load.',
-    routineWhen:
-      'The volume is low, or the records of one key must stay in order. Records without a key also stick to one partition for ' +
-      'batch.size bytes.',
-    action: 'Look for a dominant key or a fixed partition in the producer. Adding partitions does not spread the records of one key.',
+    causes: [
+      'Most records have the same key.',
+      'The producer names a fixed partition, or has a partitioner of its own.',
+      'The records have no key, and stick to one partition for batch.size bytes (KIP-794).',
+    ],
+    routineWhen: 'The volume is low, or the records of one key must stay in order.',
+    action:
+      "Look at the record keys in the Produce requests, and at the producer's partitioner. " +
+      'Adding partitions does not spread the records of one key.',
   },
   *find(cluster) {
     const all = [...logsOf(cluster).values()];
@@ -66,9 +71,12 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
     text: [
       message`${name} took ${say.number(records)} of the ${say.counted(totalRecords, 'record')} written to ${among}`,
       flows.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
-      message`the partition is hot, probably because of a dominant key or a fixed partition in the producer`,
-      mayBeSticky && message`the sticky partitioner can also cause this, if the records have no key and batch.size is large`,
     ],
+    // Each of several producers can stick to another partition at the same time.
+    doubt:
+      mayBeSticky || flows.length > 1
+        ? message`record keys were not examined, and records without a key normally stick to one partition for batch.size bytes`
+        : null,
     about: { topics: [topic], clients },
     count: records,
     ...span,

@@ -20,6 +20,11 @@ export const producerBacklog: Rule = {
     what:
       'A producer creates records faster than it can send them. The time from the timestamp of a record to its acknowledgment keeps ' +
       'growing.',
+    causes: [
+      'A quota throttles the producer.',
+      'The brokers or the network are slow.',
+      'The batches are too small for the rate of records.',
+    ],
     routineWhen: 'A bulk load writes as fast as it can.',
     action:
       'Check quotas and Produce latency. Raise batch.size and linger.ms, or enable compression, before records expire at ' +

@@ -18,6 +18,11 @@ export const timestampsSkewed: Rule = {
     what:
       "Records have timestamps more than a day before the capture's clock, or more than an hour after it. Retention is measured from " +
       'these timestamps.',
+    causes: [
+      'The producer sets timestamps in another unit than milliseconds.',
+      "The producer's clock is wrong.",
+      'The producer copies the timestamps of old events.',
+    ],
     routineWhen: "Old events are replayed or mirrored, the topic uses LogAppendTime, or the capturing host's clock is wrong.",
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
@@ -46,10 +51,10 @@ export const timestampsSkewed: Rule = {
           unit
             ? message`${wrote} with timestamps such as ${timestamp}, which is ${wrongDate}`
             : message`${wrote} with skewed timestamps, the first of them ${skew} ${isAhead(first) ? 'after' : 'before'} the capture's clock`,
-          unit && message`the timestamps are probably in ${unit} instead of milliseconds`,
-          isLost && message`retention counts from the timestamp, and has already deleted some of these records`,
-          isLost && message`the log start offset has passed them`,
+          isLost &&
+            message`retention counts from the timestamp, and the log start offset shows that some of these records are already deleted`,
         ],
+        probableCause: unit && message`the timestamps are in ${unit} instead of milliseconds`,
         about: { topics },
         count: records,
         resource: first.topic,

@@ -25,8 +25,7 @@ export const transactionTimedOut: Rule = {
 /** The durations in the text are those of one transaction: the first that caused an error, or else the first of all. */
 function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
-  const { producer, origin, latest, ended, hasMarker, refusals, timeoutMillis } =
-    transactions.find((each) => each.refusals) ?? transactions[0];
+  const { producer, origin, latest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
   const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
   const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(cluster, each)))];
   const records = sumOf(writes, (each) => each.records);
@@ -38,7 +37,8 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
   const setting = message`${say.configKey('transaction.timeout.ms')} is ${timeout}`;
   const held = records > 0 ? message`, with ${say.counted(records, 'record')} in ${say.topics(topics)}` : '';
-  // The abort is only inferred, unless a marker showed the end of each transaction.
+  const abort = message`the coordinator aborted ${count === 1 ? 'the transaction' : message`all ${count} transactions`}${held}`;
+  // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
   const isAbortSeen = transactions.every((each) => each.hasMarker);
   const error = refusals && message`${say.api(refusals.first.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
   return {
@@ -46,10 +46,10 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
     text: [
       message`${transaction} got no commit or abort from the client for ${say.duration(millis)}, and ${setting}`,
       pause > millis / 2 && message`the capture shows nothing added to it in the last ${say.duration(pause)}`,
-      message`the coordinator ${isAbortSeen ? '' : 'probably '}aborted ${count === 1 ? 'it' : message`all ${count} transactions`}${held}`,
-      // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
-      error && message`that is ${hasMarker ? '' : 'probably '}why ${error}`,
+      isAbortSeen && abort,
+      error && message`${isAbortSeen ? 'that is why ' : ''}${error}`,
     ],
+    probableCause: !isAbortSeen && abort,
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(

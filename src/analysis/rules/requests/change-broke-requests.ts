@@ -27,7 +27,7 @@ import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { PAUSE_MILLIS } from '../../model/errors.ts';
-import { type ErrorSummary, effectSentence, harmOf, recoverySentence, summarize } from './shared/error-findings.ts';
+import { type ErrorSummary, effectSentence, harmOf, recoverySentence, refusedRecordsSentence, summarize } from './shared/error-findings.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',
@@ -47,7 +47,7 @@ export const changeBrokeRequests: Rule = {
 function describe(cluster: Cluster, causingChange: CausingChange, summary: ErrorSummary): Finding {
   const { change, origin, at } = causingChange;
   const { failures } = summary;
-  const { clause, text, about, ...fields } =
+  const { clause, text, probableCause, about, ...fields } =
     'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change, summary.failure);
   const fix = endingChange(causingChange, summary);
   const outcome = outcomeOf(cluster, causingChange, summary, fix);
@@ -59,10 +59,11 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
     text: [
       ...text,
       message`then ${effectSentence(summary)}`,
+      refusedRecordsSentence(summary),
       fix ? fixSentence(fix, causingChange) : recoverySentence(summary),
       ...outcome.text,
-      doubt && message`the link is likely but not proven, because ${doubt}`,
     ],
+    probableCause: doubt ? message`the change caused this, although ${doubt}` : probableCause,
     about: {
       ...about,
       clients: [...summary.clients, ...[origin, fix?.origin].flatMap((each) => each?.client ?? []), ...outcome.clients],
@@ -104,7 +105,9 @@ function outcomeOf(cluster: Cluster, causingChange: CausingChange, { failures }:
 }
 
 /** The part of the finding that depends on the kind of change. `clause` ends the title, and `text` begins the text. */
-type DescribedChange = Pick<Finding, 'text' | 'about' | 'evidence' | 'resourceTypeName' | 'resourceName'> & { readonly clause: Message };
+type DescribedChange = Pick<Finding, 'text' | 'probableCause' | 'about' | 'evidence' | 'resourceTypeName' | 'resourceName'> & {
+  readonly clause: Message;
+};
 
 function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange {
   const resource = namedResource(change.resource);
@@ -130,6 +133,7 @@ function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): 
       exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,
       ...(lockout?.sentences ?? []),
     ],
+    probableCause: lockout?.probableCause,
     about: {
       ...about,
       clientIds: [...(about.clientIds ?? []), ...namesInQuotas(exposed ? [exposed] : [], 'client-id')],
@@ -144,20 +148,18 @@ function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): 
 function lockoutOf(cluster: Cluster, operation: Operation, failure: Failure) {
   const access = refusedAccess(cluster, failure);
   if (access === null || !('acl' in operation) || aclEffect(cluster, operation, failure) !== 'first-acl') return null;
-  const resource = aclResourceMessage(access);
+  const wasFirst = message`the new ACL was the first on ${aclResourceMessage(access)}`;
+  const isProven = showsAllAclsOn(cluster, operation.origin.server, access);
   const sentences = [
-    showsAllAclsOn(cluster, operation.origin.server, access)
-      ? message`it was the first ACL on ${resource}`
-      : message`it was probably the first ACL on ${resource}, but the capture shows only some of the ACLs`,
+    isProven ? wasFirst : message`the capture shows only some of the ACLs`,
     message`with allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out`,
   ];
-  return { access, sentences };
+  return { access, sentences, probableCause: !isProven && wasFirst };
 }
 
 /** The beginning of the title. */
-function symptomMessage({ codes, records, responses, apis, errors }: ErrorSummary): Message {
+function symptomMessage({ codes, responses, apis, errors }: ErrorSummary): Message {
   if (codes.length === 0) return message`requests were throttled ${say.times(responses)}`;
-  if (records > 0) return message`the cluster refused ${say.counted(records, 'record')}`;
   if (errors[0].family === 'login') return message`the login failed ${say.times(responses)}`;
   return message`${apis.length === 1 ? say.api(errors[0].failure.origin.apiKey) : 'requests'} failed ${say.times(responses)}`;
 }

@@ -1,6 +1,7 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { unacknowledgedWrites } from '../../entities/producers.ts';
@@ -49,11 +50,10 @@ function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
   });
 }
 
-function titleOf({ failure, clients, resources, records, count, responses, isResent }: ErrorSummary): Message {
+function titleOf({ failure, clients, resources, count, responses, isResent }: ErrorSummary): Message {
   const error = say.error(failure.code);
   if (isResent) return message`${say.clientsInBrief(clients)} had to split ${say.counted(count, 'batch')} after ${error}`;
   const target = resources.count > 0 ? message`to ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
-  if (records > 0) return message`Produce ${target} failed for ${say.counted(records, 'record')} with ${error}`;
   return message`Produce ${target} failed ${say.times(responses)} with ${error}`;
 }
 
@@ -78,6 +78,8 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof una
   const connections = say.counted(origins.length, 'connection');
   const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
   const large = oversizedProduces(cluster, origins);
+  const limits = topics.map(({ name }) => cluster.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', origin.first, origin.server));
+  const mayExceedLimit = (bytes: number) => limits.some((limit) => limit === null || bytes > Number(limit.value));
   return findingFrom(origins, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
     text: [
@@ -85,9 +87,11 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof una
       message`${closer} closed the connection right after such a Produce ${say.times(origins.length)}`,
       large &&
         message`these requests had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.counted(large.others, 'other such request')} had at most ${say.bytes(large.largestOtherBytes)}`,
-      message`the records were probably refused and are lost, since a broker has no other way to report an error with acks=0`,
-      large && message`probably their batches exceed the size limit of the topic (max.message.bytes)`,
+      message`with acks=0, closing the connection is a broker's only way to report an error`,
     ],
+    probableCause: large?.sizes.every(mayExceedLimit)
+      ? message`the batches were refused for exceeding the topic's max.message.bytes, and their records are lost`
+      : message`the records were refused, and are lost`,
     showValuesOf: large ? ['max.message.bytes'] : [],
     about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },

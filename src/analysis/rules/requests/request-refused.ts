@@ -21,6 +21,11 @@ export const requestRefused: Rule = {
   docs: {
     title: 'Request failed with an error',
     what: "A broker refused requests. The finding quotes the broker's error message, which clients often don't log.",
+    causes: [
+      "UNKNOWN_TOPIC_OR_PARTITION: the topic's name is misspelt, the topic was deleted, or the client uses another cluster.",
+      'COORDINATOR_NOT_AVAILABLE: a partition of __consumer_offsets or __transaction_state has no leader, or there are too few brokers to create the topic.',
+      'PRODUCER_FENCED and INVALID_PRODUCER_EPOCH: another producer took over the transactional.id, the transaction timed out, or a commit was repeated.',
+    ],
     routineWhen: 'Somebody mistyped a name once, or a retry succeeded.',
     action: 'Run explain with the name of the error.',
   },
@@ -44,7 +49,7 @@ export const requestRefused: Rule = {
 /** The key by which errors are grouped into findings. */
 function identityOf(cluster: Cluster, failure: Failure): unknown {
   const { origin, code, details } = failure;
-  const hint = hintOf(cluster, failure, failure.last)?.sentence;
+  const hint = hintOf(cluster, failure, failure.last);
   if (reportedByClient.has(origin.apiKey)) return [origin.apiKey, code, details.message ?? hint, origin.client.id];
   // A missing topic fails every API that its clients use, so these errors are not split by API.
   return unknownTopicErrors.has(code) ? [hint] : [origin.apiKey, code, details.message ?? hint];

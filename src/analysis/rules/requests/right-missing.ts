@@ -19,6 +19,13 @@ export const rightMissing: Rule = {
     what:
       'Brokers refused requests because the principal lacks an ACL. The finding names the operation and the resource. ' +
       'Where the capture shows ACLs, it also names the one that decided, or else the nearest one and why it does not match.',
+    causes: [
+      'No ACL allows the operation on the resource.',
+      'A DENY overrides the ALLOW.',
+      'The ACL was just created, and the broker has not applied it yet.',
+      'The broker sees another principal or address than the ACL names, because of a principal mapping rule or a proxy.',
+      'The broker uses an authorizer that ignores ACLs.',
+    ],
     routineWhen: 'The client is not meant to have access.',
     action:
       'Add an ACL for exactly this resource with kafka-acls, or remove the DENY that overrides it. ' +
@@ -52,7 +59,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
   // A change that caused the errors has a finding of its own, which names the ACL.
-  const { sentences = [], acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(cluster, refusal) : {};
+  const { sentences = [], probableCause, acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(cluster, refusal) : {};
   const isPlural = principals.length > 0 ? principals.length > 1 : clients.length > 1;
   const who =
     principals.length > 0
@@ -70,6 +77,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
       recoverySentence(summary),
       ...peerSentences(cluster, summary),
     ],
+    probableCause,
     about: { resources },
     client: failure.origin.client.host,
   });

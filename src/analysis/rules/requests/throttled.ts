@@ -17,6 +17,12 @@ export const throttled: Rule = {
     what:
       'A client exceeded its quota. The broker then stops reading from its connection for a while (KIP-219). To the client, that looks like a slow broker. ' +
       'Where the capture shows quotas, the finding names the one that applies, or else the nearest one.',
+    causes: [
+      'The client sends or fetches more than its quota allows.',
+      'Other clients with the same user or client id share the quota.',
+      'A more specific quota that the capture does not show takes precedence.',
+      'A quota plugin or a managed service sets a limit that Kafka does not list.',
+    ],
     routineWhen: 'The quota is meant to limit this client.',
     action:
       'List the quotas with kafka-configs --describe, once with --entity-type clients and once with --entity-type users. ' +
@@ -29,11 +35,16 @@ export const throttled: Rule = {
       const { failures, failure, clients, apis, longestThrottleMillis } = summary;
       const isOneSender = grouped(failures, senderOf).length === 1;
       // A change that caused the throttling has a finding of its own, which names the quota.
-      const { sentences = [], quotas = [] } = isOneSender && errors[0].cause === undefined ? explainThrottle(cluster, failure) : {};
+      const {
+        sentences = [],
+        probableCause,
+        quotas = [],
+      } = isOneSender && errors[0].cause === undefined ? explainThrottle(cluster, failure) : {};
       yield errorFinding(summary, {
         about: { clientIds: namesInQuotas(quotas, 'client-id') },
         title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
         text: [effectSentence(summary), message`the throttle time was in responses to ${say.listed(apis.map(say.api))}`, ...sentences],
+        probableCause,
       });
     }
   },

@@ -17,10 +17,15 @@ export const topicByAsking: Rule = {
   docs: {
     title: 'Topic created automatically',
     what: 'A client asked for the metadata of a missing topic, and allowed the broker to create it. Seconds later the topic existed.',
+    causes: [
+      'The broker created the topic, because auto.create.topics.enable is true.',
+      'A client outside the capture created the topic at that moment.',
+    ],
     routineWhen: 'The cluster relies on auto.create.topics.enable.',
     action: "Check the topic's name for a typo. The topic has the brokers' default number of partitions and default configs.",
   },
-  find: (cluster) => grouped(detect(cluster), ({ origin, topic }) => [origin.client.serial, topic.clusterId]).map(describe),
+  find: (cluster) =>
+    grouped(detect(cluster), ({ origin, topic }) => [origin.client.serial, topic.clusterId]).map((created) => describe(cluster, created)),
 };
 
 /** For each auto-created topic, the first Metadata request that found it missing. */
@@ -33,18 +38,21 @@ function detect(cluster: Cluster) {
   return Array.from(indexed(requests, ({ topic }) => topic).values(), ([first]) => first);
 }
 
-function describe(created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
+function describe({ configs }: Cluster, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
   const [{ topic, origin }] = created;
   const topics = created.map((each) => each.topic);
   const origins = created.map((each) => each.origin);
   const isOne = topics.length === 1;
   const missing = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
+  const broker = configs.ofBrokerAt(origin.server);
+  const isDisabled = broker !== undefined && configs.valueAt(broker, AUTO_CREATE, origin.first, origin.server)?.value === 'false';
   return findingFrom(origins, {
     title: message`Metadata was requested for ${missing}, which then appeared`,
     text: [
       message`${say.actor(origin)} asked for the metadata of ${say.topics(topics)}, which did not exist`,
-      message`${isOne ? 'the topic' : 'each topic'} existed within seconds, so a broker probably auto-created it (${say.configKey(AUTO_CREATE)})`,
+      message`${isOne ? 'the topic' : 'each topic'} existed within seconds`,
     ],
+    probableCause: !isDisabled && message`a broker auto-created ${isOne ? 'it' : 'them'} (${say.configKey(AUTO_CREATE)})`,
     about: { topics, configKeys: [AUTO_CREATE] },
     showValuesOf: [AUTO_CREATE],
     ...spanOf(origins.map(({ last }) => last)),

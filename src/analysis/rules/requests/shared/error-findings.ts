@@ -56,7 +56,10 @@ export function summarize(errors: NonEmpty<ReportableError>) {
     /** The number of errors. A response that failed for several resources has several. */
     count: sumOf(failures, ({ count }) => count),
     responses: countResponses(failures),
-    /** The records that producers lost. Batches with a retriable error are sent again, so their records are not counted. */
+    /**
+     * The records in batches whose error is not retriable. It is an upper bound, because an application may send a failed record again, in
+     * a batch whose header has nothing in common with the first.
+     */
     records: sumOf(refusals, ({ code, records }) => (errorFacts(PRODUCE, code).kind === 'failure' ? records : 0)),
     millis: elapsed(span.first, span.last),
     longestThrottleMillis: maxOf(failures, (each) => each.longestThrottleMillis),
@@ -104,22 +107,26 @@ export function frequencyMessage({ responses, millis }: ErrorSummary): Message {
 
 /** A sentence on who was affected, how, and how often. `target` names the resources, and must include its leading space. */
 export function effectSentence(summary: ErrorSummary, target: Message = []): Message {
-  const { apis, codes, records, millis } = summary;
+  const { apis, codes } = summary;
   const [clients, errors, frequency] = [say.clients(summary.clients), say.listed(codes.map(say.error)), frequencyMessage(summary)];
   if (codes.length === 0)
     return message`a quota throttled ${clients} for up to ${say.duration(summary.longestThrottleMillis)}, ${frequency}`;
-  if (records > 0) {
-    const period = millis >= MIN_STATED_MILLIS ? message` within ${say.duration(millis)}` : '';
-    return message`the cluster refused ${say.counted(records, 'record')} from ${clients}${target} with ${errors}${period}`;
-  }
   if (summary.isResent)
     return message`after ${errors}, ${clients} split ${say.counted(summary.count, 'batch')}${target} and sent all the records again`;
   const requests = apis.every((apiKey) => apiKey === SASL_AUTHENTICATE) ? plain('the login') : say.listed(apis.map(say.api));
   return message`${requests} from ${clients}${target} failed ${frequency} with ${errors}`;
 }
 
+/** How many records the cluster refused for good; null if there were none. */
+export function refusedRecordsSentence({ records, responses }: ErrorSummary): Message | null {
+  if (records === 0) return null;
+  return records === 1 || responses === 1
+    ? message`the cluster refused ${say.counted(records, 'record')}`
+    : message`the cluster refused up to ${say.counted(records, 'record')} (a resent record counts each time)`;
+}
+
 /** What failed and why, and the configs that are relevant to the error. */
-export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...further: Sentences): Pick<Finding, 'text' | 'showValuesOf'> {
+export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...further: Sentences) {
   const { failure, clients, resources } = summary;
   // The resources get a sentence of their own where both lists would make the first one too long.
   const isShort = clients.length === 1 || (clients.length === 2 && resources.count === 1);
@@ -127,11 +134,13 @@ export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...furth
     text: [
       effectSentence(summary, resources.count > 0 && isShort ? message` for ${resources.listed}` : []),
       resources.count > 0 && !isShort && message`the requests were for ${resources.listed}`,
+      refusedRecordsSentence(summary),
       ...reasonSentences(failure, hint),
       ...further,
     ],
+    probableCause: hint?.probableCause,
     showValuesOf: [...errorFacts(failure.origin.apiKey, failure.code).configKeys, ...(hint?.configKeys ?? [])],
-  };
+  } satisfies Partial<Finding>;
 }
 
 export function recoverySentence({ hasRecovered }: ErrorSummary): Message | null {
