@@ -515,7 +515,7 @@ export const configScenes: readonly Scene[] = [
     script:
       'problem: Config retention.ms of topic "orders" still had its old value after a change | ' +
       'Client "ops" set retention.ms of topic "orders" to 1 hour. ' +
-      "The change was accepted, but 18 s later the value was still 7 days (Kafka's default).",
+      "The change was accepted, but 18 s later the value was still 7 days (Kafka's default). Probably the change had no effect.",
     nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
   },
   {

@@ -106,6 +106,7 @@ function describeIgnored(changes: Changes) {
 function describeContradicted(changes: Changes, { configs }: Cluster) {
   const [{ resource, key, from, to, isSecret, notAfter, contradictedAt, server }] = changes;
   const end = isSecret ? null : configs.valueAt(resource, key, undefined, server);
+  const hasChangedSince = end !== null && !isSameValue(end.value, from.value);
   const isOneResource = changes.every((change) => change.resource.name === resource.name);
   const isOneValue = to.isSet && !isSecret && changes.every((change) => change.to.value === to.value);
   const wanted = isOneValue && to.value !== null ? message` to ${valueMessage(key, to.value)}` : '';
@@ -116,11 +117,9 @@ function describeContradicted(changes: Changes, { configs }: Cluster) {
     text: [
       message`${actionOf(changes)}${wanted}`,
       message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
-      end &&
-        isOneResource &&
-        !isSameValue(end.value, from.value) &&
-        message`at the end of the capture, the value was ${valueMessage(key, end.value)}`,
+      end && isOneResource && hasChangedSince && message`at the end of the capture, the value was ${valueMessage(key, end.value)}`,
     ],
+    probableCause: !hasChangedSince && message`the change had no effect`,
   };
 }
 
