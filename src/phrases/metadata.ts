@@ -132,7 +132,7 @@ function partitionStates({ partitions }: Topic): PartitionState[] {
         ',',
         3 * LISTED,
       ) || 'empty',
-    isUnderReplicated: isrNodes.length < replicaNodes.length,
+    isUnderReplicated: leaderId >= 0 && isrNodes.length < replicaNodes.length,
   }));
   return states.sort((a, b) => a.index - b.index);
 }

@@ -1,6 +1,9 @@
+import { indexed } from '../../base/collections.ts';
+import { isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { LostBatch } from '../model/losses.ts';
+import type { Produced } from '../model/traffic-events.ts';
 import { type Broker, brokerAt, isAdvertised, isOneCluster, mayBeOneCluster } from './brokers.ts';
 import { type Partition, topicAt } from './topics.ts';
 
@@ -38,6 +41,18 @@ export const lossesOf = derived((cluster) =>
     };
   }),
 );
+
+const lostByConnection = derived((cluster) => indexed(cluster.losses.batches.all(), ({ batch }) => batch.origin.endpoint));
+
+/** Whether an acknowledged batch is no longer in the log, even if a retry wrote its records again. */
+export function isRemoved(cluster: Cluster, { origin, topic, partition: index, baseOffset }: Produced): boolean {
+  const partition = topicAt(cluster, topic, origin.server).partition(index);
+  return (lostByConnection(cluster).get(origin.endpoint) ?? []).some((lost) => {
+    const { from, to, origin: last } = lost.batch;
+    if (baseOffset < from || baseOffset >= to || last.server !== origin.server || isAfter(origin.first, last.first)) return false;
+    return topicAt(cluster, lost.topic, origin.server).partition(lost.partition) === partition && isOneLog(cluster, lost, partition);
+  });
+}
 
 /** Whether both servers had the same partition, and not topics of the same name in two clusters. */
 function isOneLog(cluster: Cluster, lost: LostBatch, { topic, index }: Partition): boolean {

@@ -1,8 +1,9 @@
-import { indexed, sumOf } from '../../base/collections.ts';
+import { grouped, indexed, sumOf } from '../../base/collections.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
+import { isRemoved } from './losses.ts';
 import type { FetchPosition } from './positions.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
 
@@ -40,10 +41,26 @@ export function skewedRecordsOf(cluster: Cluster) {
   return Array.from(cluster.producers.skewed.values(), (each) => inPartition(cluster, each));
 }
 
-/** The batches that were sent twice, by client and topic. */
-export function duplicatesOf(cluster: Cluster) {
-  return Array.from(cluster.producers.repeats.values(), (each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
-}
+/**
+ * The batches that were sent again and of which no copy is known to have left the log, by client, topic and certainty. `original` and
+ * `retry` are the copies of the first batch. `records` counts the extra copies, and `distinctRecords` counts each record once.
+ */
+export const duplicatesOf = derived((cluster) => {
+  const repeats = cluster.producers.repeats
+    .all()
+    .filter(({ original, retry }) => !isRemoved(cluster, original) && !isRemoved(cluster, retry))
+    .map((each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
+  return grouped(repeats, ({ retry, isProven }) => [retry.origin.client.serial, retry.topic, isProven]).map((group) => {
+    const batches = grouped(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
+    return {
+      ...group[0],
+      batches: batches.length,
+      records: sumOf(group, ({ retry }) => retry.batches.records),
+      distinctRecords: sumOf(batches, ([{ retry }]) => retry.batches.records),
+      latest: (group.at(-1) ?? group[0]).retry.origin,
+    };
+  });
+});
 
 /** The Produce requests with acks=0 that were the last request of their connection. */
 export function unacknowledgedWrites(cluster: Cluster): { readonly origin: Origin; readonly topics: readonly Topic[] }[] {

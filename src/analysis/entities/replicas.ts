@@ -56,7 +56,7 @@ export function knownPartitions(cluster: Cluster, which: 'all' | 'eventful'): Se
   return all;
 }
 
-/** The histories of the partitions that may have changed, or are under-replicated. */
+/** The histories of the partitions that may have changed, or are offline or under-replicated. */
 export const partitionHistories = derived((cluster) =>
   [...knownPartitions(cluster, 'eventful')].flatMap((partition) => historiesOf(cluster, partition)),
 );

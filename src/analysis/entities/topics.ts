@@ -53,6 +53,11 @@ export class Topic {
 
   /** The node ids that hold a replica of any partition; none where that isn't known. */
   get replicas(): number[] {
+    return this.replicaLists.flat();
+  }
+
+  /** The replicas of each partition; empty for those where that isn't known. */
+  get replicaLists(): (readonly number[])[] {
     return this.#cluster.topics.replicasOf(this.name, this.#seenAt);
   }
 

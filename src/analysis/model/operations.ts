@@ -1,6 +1,7 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { compareTimes, elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
+import type { Server } from '../../origin/server.ts';
 import type { Acl, AclFilter } from '../../protocol/schema/acls.ts';
 import type { Quota, QuotaEntity, QuotaFilter } from '../../protocol/schema/quotas.ts';
 import { textLength } from './bounded.ts';
@@ -40,6 +41,8 @@ export class Operations extends PerClusterStore {
   readonly #latest = this.perCluster<string, { origin: Origin }>('admin operations', MAX_SUMMARY_ROWS);
   /** The periodic actions that have been recorded, by client and action. */
   readonly #periodic = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
+  /** By partition and topic, the replicas that a listed reassignment was adding. */
+  readonly #adding = this.perCluster<string, readonly number[]>('reassignments', MAX_SUMMARY_ROWS, ({ length }) => length);
   #recorded = 0;
 
   /** False once the oldest operations have been dropped. */
@@ -74,6 +77,14 @@ export class Operations extends PerClusterStore {
     if (this.#periodic.get(server, key)) return true;
     this.#periodic.set(server, key, true);
     return false;
+  }
+
+  noteAdding(server: Server, topic: string, partition: number, nodeIds: readonly number[]): void {
+    if (nodeIds.length > 0) this.#adding.set(server, `${partition} ${topic}`, [...nodeIds]);
+  }
+
+  isAdding(server: Server, topic: string, partition: number, nodeId: number): boolean {
+    return this.#adding.get(server, `${partition} ${topic}`)?.includes(nodeId) === true;
   }
 
   /** In order of time. */

@@ -1,4 +1,4 @@
-import { MAX_PRODUCERS } from '../../limits.ts';
+import { MAX_ACKNOWLEDGED_BATCHES, MAX_PRODUCERS } from '../../limits.ts';
 import { elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
@@ -38,16 +38,12 @@ export interface SkewedRecords extends PartitionEvent {
   isDeleted: boolean;
 }
 
-/** The batches that one client sent twice to one topic. */
-export interface Repeats {
-  /** The two copies of the first batch that was sent twice. */
+/** The two copies of a batch that was sent again. */
+export interface Repeat {
   readonly original: Produced;
   readonly retry: Produced;
-  /** The broker acknowledged both copies, so the duplicate is certain. */
+  /** The broker acknowledged both copies. */
   readonly isProven: boolean;
-  batches: number;
-  records: number;
-  latest: Origin;
 }
 
 /** Milliseconds by which a timestamp is ahead of its request; NaN in a capture without times. */
@@ -66,9 +62,7 @@ export class Producers extends PerClusterStore {
   readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) =>
     originText(origin),
   );
-  readonly repeats = this.perCluster<string, Repeats>('topics with duplicated batches', MAX_PRODUCERS, ({ retry }) =>
-    originText(retry.origin),
-  );
+  readonly repeats = this.list<Repeat>('duplicated batches', MAX_ACKNOWLEDGED_BATCHES, ({ retry }) => originText(retry.origin));
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
   readonly #topics: Topics;
   readonly #resolution: Resolution;
@@ -109,7 +103,7 @@ export class Producers extends PerClusterStore {
     skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;
   }
 
-  /** Counts the batches that a non-idempotent producer wrote twice, or may have written twice. */
+  /** Records the batches that a non-idempotent producer wrote twice, or may have written twice. */
   #checkResend(stream: number, event: Produced): void {
     const { origin, topic, partition, acks, errorCode, baseOffset } = event;
     const { checksum, maxTimestamp, producerId } = event.batches;
@@ -130,15 +124,6 @@ export class Producers extends PerClusterStore {
       event,
     });
     if (resend === null || resend.kind === 'retry') return;
-    this.#wroteTwice(resend.original.event, resend.retry.event, resend.kind === 'duplicate');
-  }
-
-  #wroteTwice(original: Produced, retry: Produced, isProven: boolean): void {
-    const { origin, topic, batches } = retry;
-    const create = () => ({ original, retry, isProven, batches: 0, records: 0, latest: origin });
-    const repeats = this.repeats.ensure(origin.server, `${origin.client.serial} ${isProven} ${topic}`, create);
-    repeats.batches++;
-    repeats.records += batches.records;
-    repeats.latest = origin;
+    this.repeats.push({ original: resend.original.event, retry: resend.retry.event, isProven: resend.kind === 'duplicate' });
   }
 }

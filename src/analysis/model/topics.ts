@@ -168,23 +168,23 @@ export class Topics extends PerClusterStore {
     return signs.reverse();
   }
 
-  /** The brokers that hold a replica of any partition of a topic; none where that isn't known. */
-  replicasOf(topic: string, server: Server): number[] {
+  /** The replicas of each partition of a topic; empty for those where that isn't known. */
+  replicasOf(topic: string, server: Server): (readonly number[])[] {
     const length = Math.min(this.partitionCount(topic, server) ?? 0, this.#states.size);
-    return Array.from({ length }, (_, partition) => this.partition(topic, partition, server)?.replicas ?? []).flat();
+    return Array.from({ length }, (_, partition) => this.partition(topic, partition, server)?.replicas ?? []);
   }
 
   /**
-   * The partitions that have a state or a sign, some of them repeatedly. `eventful` are those that are under-replicated, or whose state and
-   * signs show several leaders.
+   * The partitions that have a state or a sign, some of them repeatedly. `eventful` are those that are offline or under-replicated, or whose
+   * state and signs show several leaders.
    */
   *partitions(which: 'all' | 'eventful' | 'signs'): Generator<{ topic: string; partition: number; server: Server }> {
     const topics: (string | undefined)[] = [];
     for (const { serial, topic } of this.#topics.values()) topics[serial] = this.name(topic);
-    for (const [key, { isr, replicas, server }] of which === 'signs' ? [] : this.#states) {
+    for (const [key, { leader, isr, replicas, server }] of which === 'signs' ? [] : this.#states) {
       const [serial, partition] = partsOf(key);
       const topic = topics[serial];
-      if (topic !== undefined && (which === 'all' || isr.length < replicas.length)) yield { topic, partition, server };
+      if (topic !== undefined && (which === 'all' || leader < 0 || isr.length < replicas.length)) yield { topic, partition, server };
     }
     for (const [key, { first }] of this.#signs.latest) {
       const [serial, partition] = partsOf(key);

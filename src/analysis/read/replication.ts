@@ -42,6 +42,11 @@ export const replication: Reader = {
       }
     }
   },
+  ListPartitionReassignments({ origin, response }, { operations }) {
+    for (const { name, partitions } of response?.topics ?? [])
+      for (const { partitionIndex, addingReplicas } of partitions)
+        operations.noteAdding(origin.server, name, partitionIndex, addingReplicas);
+  },
   Produce(exchange, cluster) {
     const { origin, decoded, requestOutline, responseOutline } = exchange;
     checkLeader(origin, responseOutline, cluster);

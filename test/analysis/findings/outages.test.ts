@@ -25,7 +25,9 @@ const shutdown = (remainingPartitions: { topicName: string; partitionIndex: numb
 
 // biome-ignore format: a table
 const stops: readonly (readonly [about: string, connections: readonly ScriptedConnection[], script: RegExp])[] = [
-  ['that left the ISR before, with consumers of its rack', [fetching, closed(write(26, 6)), leftIsr(26)], /^notice .* handed over/],
+  ['that left the ISR before, with consumers of its rack', [fetching, closed(write(26, 6)), leftIsr(26)], /^notice .* Probably the stop was a controlled shutdown\.$/],
+  ['that lost one partition and stayed in the ISR of another', [closed(write(29.8, 6)), connectionFrom('ui', [ordersMetadata(33)]), leftIsr(39)], /^problem .* no sign of a controlled shutdown/],
+  ['that is only seen again in the ISR', [fetching, leftIsr(39), connectionFrom('ui', [ordersMetadata(50)])], /The broker was back within 20 s\.$/],
   ['that left the ISR afterwards', [fetching, leftIsr(39)], /^problem .* no sign of a controlled shutdown/],
   ['that lost one partition and led another', [closed(write(10, 6), write(29.5))], /^problem .* no sign of a controlled shutdown/],
   ['that nobody in the capture needed', [closed(), connectionFrom('shop', [write(40)])], /^notice .* the capture does not show how/],
@@ -144,8 +146,9 @@ const heldBack = (at = '10.0.0.1:9092') => connectionFrom('shop', [write(1), { .
 const slowReader = () => connectionFrom('app', [read(1), read(6, 10)], { server });
 const idle = () => [closed(), closed(), closed()];
 const cutOff = () => range(3).map(() => closed(unanswered(fetch(29.9, {}, {}))));
-const [STOPPED, SHUTDOWN, UNRESPONSIVE] = [
+const [STOPPED, HANDED_OVER, SHUTDOWN, UNRESPONSIVE] = [
   'Broker 3 stopped',
+  'Broker 3 handed over leaderships and stopped',
   'Broker 3 went through a controlled shutdown',
   'No response came from broker 3 for 10 s',
 ];
@@ -157,7 +160,7 @@ const verdicts: readonly (readonly [sign: string, connections: readonly Scripted
   ['closes all connections and ignores new ones', [...idle(), { ...refused, syn: 'ignored', retransmissions: 2 }], STOPPED],
   ['closes all connections during Fetch', cutOff(), 'Broker 3 stopped abruptly'],
   ['closes all connections during Fetch, and is back at once', [...cutOff(), connectionFrom('app', [read(32.5)], { server })]],
-  ['closes all connections after it sent clients to other leaders', [closed(write(28, 6))], SHUTDOWN],
+  ['closes all connections after it sent clients to other leaders', [closed(write(28, 6))], HANDED_OVER],
   ['closes all its idle connections', idle()],
   ['responds on neither of two connections', [slowReader(), slowReader()], UNRESPONSIVE],
   ['does not respond on its only connection', [slowReader()]],

@@ -127,7 +127,8 @@ export const brokerScenes: readonly Scene[] = [
     code: 'broker-unresponsive',
     about: 'responds to nothing, unlike a leader that holds back only acks=all',
     trigger: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6), takes: 10 }])],
-    script: /^problem: No response came from broker 1 for 10 s \| Broker 1 .* responded to nothing for 10 s.* Then the broker recovered\.$/,
+    script:
+      /^problem: No response came from broker 1 for 10 s \| Broker 1 .* responded to nothing for 10 s.* Then the broker recovered\. Probably the broker was frozen\.$/,
     nearMiss: [monitor, heldBack, connectionFrom('other', [write(6, 10)])],
   },
   {
@@ -166,7 +167,7 @@ export const brokerScenes: readonly Scene[] = [
       connectionFrom('reader', [{ ...poll(6), takes: 10 }]),
       connectionFrom('inner', [write(8), write(11), write(14)], { server: '10.0.0.1:9093' }),
     ],
-    script: /^problem: No response came from broker 1 \(10.0.0.1:9092\) for 10 s/,
+    script: /^problem: No response came from broker 1 \(10.0.0.1:9092\) for 10 s .* Then the broker recovered\.$/,
     nearMiss: [monitor, heldBack],
   },
   {
@@ -216,7 +217,7 @@ export const brokerScenes: readonly Scene[] = [
         [1, 4, 7, 10, 13].map((at) => write(at, 2)),
       ),
     ],
-    script: /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 came late, by up to 2 s\. .* a follower may be/,
+    script: /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 came late, by up to 2 s\. This delayed client "shop"\.$/,
     nearMiss: [
       connectionFrom(
         'shop',

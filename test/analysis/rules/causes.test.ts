@@ -80,7 +80,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   ],
   'a broker that died before the capture refuses connections and leaves the ISR': [
     [leavesIsr, ...stopped.slice(1)],
-    /^connection-refused: Broker 3 .* left the ISR, so it was down/,
+    /^connection-refused: Broker 3 .* left the ISR\. Probably the broker was down/,
   ],
   'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: Broker 3/],
   'not if it stays in the ISR': [[monitor, ...ignored], /^answer-overdue/],

@@ -260,8 +260,7 @@ export const errorScenes: readonly Scene[] = [
     code: 'cluster-changed',
     about: 'more partitions, unless only validated',
     trigger: [about('CreatePartitions', 3)],
-    script:
-      'notice: Partitions were added to topic "orders" | Client "ops" increased topic "orders" to 12 partitions. Record keys now map to different partitions.',
+    script: 'notice: Partitions were added to topic "orders" | Client "ops" increased topic "orders" to 12 partitions.',
     nearMiss: [about('CreatePartitions', 3, 0, { validateOnly: true })],
   },
   {

@@ -1,23 +1,11 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { type Cause, SIGNS, type Sign, type SignName } from '../../../src/analysis/inference/network/causes.ts';
+import { CAUSES, type Cause, SIGNS, type Sign, type SignName } from '../../../src/analysis/inference/network/causes.ts';
+import { pathFaults } from '../../../src/analysis/inference/network/path-faults.ts';
 import { type FindingRow, summary, trace } from '../../../src/index.ts';
 import { repeated, type ScriptOptions, scripted } from '../../helpers/tcp-script.ts';
 import { exchange, exchanges, handshake, lostSegment, on, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';
-
-/** How findings name each cause. */
-const WORDS: Record<Cause, RegExp> = {
-  'idle-timeout': /firewall or NAT/,
-  'accept-queue': /accept queue/,
-  mtu: /MTU black hole/,
-  cut: /path was cut/,
-  'host-down': /hosts? (was|were) down/,
-  loss: /network lost/,
-  nagle: /Nagle's algorithm/,
-  'receive-buffer': /receive buffer/,
-  'send-buffer': /send buffer/,
-  'congestion-window': /congestion window/,
-};
+import { modelOf } from './scene.ts';
 
 type Rows = readonly (readonly string[])[];
 
@@ -30,9 +18,10 @@ async function findingsOf(rows: Rows, options?: ScriptOptions): Promise<FindingR
     .filter(({ code }) => code !== 'capture-incomplete');
 }
 
+/** The causes that the signs leave open. A finding names only the most specific one. */
 async function causesOf(rows: Rows, options?: ScriptOptions): Promise<string> {
-  const text = (await findingsOf(rows, options)).map((row) => `${row.title} ${row.text}`).join(' ');
-  return (Object.keys(WORDS) as Cause[]).filter((cause) => WORDS[cause].test(text)).join(' ');
+  const faults = pathFaults((await modelOf(capture(rows, options))).cluster);
+  return CAUSES.filter((cause) => faults.some(({ causes }) => causes.includes(cause))).join(' ');
 }
 
 const otherConnection = on('port=40001', exchanges(20, 0, 500));
@@ -206,7 +195,7 @@ test('a client host that goes silent is one finding, for its idle and its active
   const idle = on('to=2 port=40001', [...exchanges(3), ...timeouts(100_000, 5, 100, '<')]);
   const findings = await findingsOf([exchanges(3, 99_000), timeouts(100_000, 5, 100, '<'), idle]);
   t.is(findings.length, 1);
-  t.regex(findings[0]?.text ?? '', /path was cut.*host was down/);
+  t.regex(findings[0]?.text ?? '', /The client's host was silent in that time\. Probably the client's host was unreachable\.$/);
 });
 
 test('the rate of loss counts the whole flight in which it began', async (t) => {
@@ -237,3 +226,13 @@ test("Nagle's algorithm is found at a sender that goes on faster than it acknowl
   const waits = repeated(10, 100, (at) => [`${2000 + at} > 30`, `${2042 + at} < 0`, ...exchange(2042.02 + at)]);
   t.is(await causesOf([waits]), 'nagle');
 });
+
+// biome-ignore format: a table
+const endings: readonly (readonly [about: string, rows: Rows, ending: RegExp])[] = [
+  ['the most specific of several causes', [idleForMinutes], /Probably a firewall or NAT had forgotten the connection\.$/],
+  ['no cause if a cut path and loss fit alike', [holeFilledLate(1348)], /The capture does not show why\. Then the connection recovered\.$/],
+  ['the MTU if nothing else fits', [sackedBehind(200)], /Probably the path is an MTU black hole\.$/],
+];
+
+for (const [about, rows, ending] of endings)
+  test(`a finding names ${about}`, async (t) => t.regex((await findingsOf(rows))[0]?.text ?? '', ending));

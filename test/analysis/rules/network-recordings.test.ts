@@ -10,7 +10,7 @@ const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
 
 const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], script: RegExp])[] = [
   [['loss-at-client'], ['packet-loss'], /"parcels-api".*At least 48 of .* \(4.\d %\).*Produce took up to 337 ms/],
-  [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*path was cut/],
+  [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*host was unreachable/],
   [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*TTL 64.*idle for 8.1 s/],
   [['mtu-produce-at-broker'], ['never-acknowledged'], /1 other client host got responses.*MTU black hole/],
   [['mtu-produce-at-client', 'mtu-produce-at-broker'], ['never-acknowledged', 'answer-overdue'], /MTU black hole/],

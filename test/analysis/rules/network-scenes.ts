@@ -88,7 +88,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     about: 'a cut that heals while another host is served',
     trigger: after(timeouts(1000, 4), ['4002 < 0'], otherHost),
     script:
-      /3 s, despite 4 retransmissions. Meanwhile 1 other client host got responses. Probably the network path was cut. Then the connection recovered.$/,
+      /3 s, despite 4 retransmissions. Meanwhile 1 other client host got responses. Then the connection recovered. Probably the network path was cut.$/,
     also: ['capture-incomplete'],
     nearMiss: after(timeouts(1000, 3), ['2402 < 0']),
   },
@@ -97,7 +97,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     about: "the server's data, unlike an ACK that the capture lacks",
     trigger: after(timeouts(1000, 5, 100, '<')),
     script:
-      /^problem: Traffic from server 10.0.0.1:9093 to host 10.0.0.9 stalled for at least 6.2 s .* or the client's whole host was down.$/,
+      /^problem: Traffic from server 10.0.0.1:9093 to host 10.0.0.9 stalled for at least 6.2 s .* Probably the client's host was unreachable.$/,
     also: ['capture-incomplete'],
     nearMiss: after(timeouts(1000, 2, 100, '<'), exchange(60_000)),
   },
@@ -131,7 +131,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     about: "unlike a reset with the server's TTL",
     trigger: reset(255),
     script:
-      /^problem: A firewall or proxy reset .* TTL 255, while the server's packets have TTL 64. .* idle for 9 s, and 1 had data in flight/,
+      /^problem: A device on the path reset .* TTL 255, while the server's packets have TTL 64. .* idle for 9 s, and 1 had data in flight/,
     also: ['capture-incomplete'],
     nearMiss: reset(64),
   },

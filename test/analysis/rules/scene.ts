@@ -34,9 +34,13 @@ export async function findingsIn(capture: Captures): Promise<FindingRow[]> {
   return rows.filter((row) => row.type === 'finding');
 }
 
-/** Analyses a capture and returns each finding in its internal form, together with its output row. */
-export async function analysed(capture: Captures) {
+export async function modelOf(capture: Captures) {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs(inputOf(capture)), {}, answer);
-  return foundIn(answer.scope, new PacketNames(['-']));
+  return answer.scope;
+}
+
+/** Analyses a capture and returns each finding in its internal form, together with its output row. */
+export async function analysed(capture: Captures) {
+  return foundIn(await modelOf(capture), new PacketNames(['-']));
 }

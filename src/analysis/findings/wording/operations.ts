@@ -13,6 +13,7 @@ import type { Origin } from '../../../origin/origin.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Operation } from '../../entities/operations.ts';
 import type { AnyResource } from '../../entities/resources.ts';
+import { addedPartitionsInUse } from '../../inference/producers/added-partitions.ts';
 import { accessOutcome } from '../../inference/requests/access-outcomes.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
@@ -36,7 +37,7 @@ export function operationFinding(cluster: Cluster, operations: NonEmpty<Operatio
   const origins = operations.map(({ origin }) => origin);
   return findingFrom(origins, {
     title: operationTitle(operations),
-    text: [...operationSentences(operations), accessOutcomeSentence(cluster, operations)],
+    text: [...operationSentences(operations), newPartitionsSentence(cluster, operations), accessOutcomeSentence(cluster, operations)],
     about: aboutOperations(operations),
     ...spanOf(origins.map(({ first }) => first)),
     resource: resourceOfOperation(operations[0]),
@@ -79,8 +80,15 @@ function operationSentences(operations: NonEmpty<Operation>): Sentences {
       'topics' in alike[0] && alike[0].moved && moveSentence(alike[0].moved),
     ]),
     others > 0 && message`the client made ${say.number(others)} more such changes`,
-    operations.some(({ kind }) => kind === 'partitions-added') && message`record keys now map to different partitions`,
   ];
+}
+
+/** A producer maps keys to the new partitions only after its next metadata refresh. */
+function newPartitionsSentence(cluster: Cluster, operations: NonEmpty<Operation>): Message | false {
+  const used = operations.flatMap((each) => addedPartitionsInUse(cluster, each));
+  return (
+    used.length > 0 && message`producers then wrote to ${say.partitions(used)}, so record keys can map to different partitions than before`
+  );
 }
 
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */

@@ -1,13 +1,16 @@
+import { interned, maxOf } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { elapsed } from '../../../origin/instants.ts';
+import type { Client, Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { type Broker, brokerAt, brokerCount, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
-import type { Partition } from '../../entities/topics.ts';
+import { flowsByClient, type Partition, type Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import type { PartitionState } from '../../model/topics.ts';
+import type { ListedState, PartitionState } from '../../model/topics.ts';
 import { type Interval, Intervals, interval } from '../intervals.ts';
 
 /** A time in which a replica was not in the ISR. */
@@ -18,7 +21,9 @@ export interface OutOfSyncPeriod {
   /** The first state without the replica in the ISR. */
   readonly state: PartitionState;
   /** The state before that; null if the replica was missing from the first one that was captured. */
-  readonly before: PartitionState | null;
+  readonly before: ListedState | null;
+  /** The partition had a leader in this time. Without one it is offline, not under-replicated (`Partition.isUnderReplicated`). */
+  hadLeader: boolean;
   back: PacketPosition | null;
 }
 
@@ -33,19 +38,64 @@ export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
  * The periods in which a node was out of the ISR. A replica that a reassignment adds doesn't count until it has been in the ISR once, and a
  * replica that a reassignment removes doesn't count at all.
  */
-function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, states: readonly PartitionState[]): OutOfSyncPeriod[] {
+function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, states: readonly ListedState[]): OutOfSyncPeriod[] {
   const periods: OutOfSyncPeriod[] = [];
-  const isInitialReplica = states.find(({ replicas }) => replicas.length > 0)?.replicas.includes(nodeId);
   for (const [index, state] of states.entries()) {
     const before = states[index - 1] ?? null;
     const latest = periods.at(-1);
     if (state.isr.includes(nodeId)) {
       if (latest !== undefined) latest.back ??= state.since;
-    } else if (before === null ? isInitialReplica : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)) {
-      periods.push({ nodeId, broker: brokerWithId(cluster, nodeId, state.server), partition, state, before, back: null });
+    } else if (
+      before === null ? !isNew(cluster, nodeId, partition, states) : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)
+    ) {
+      const broker = brokerWithId(cluster, nodeId, state.server);
+      periods.push({ nodeId, broker, partition, state, before, hadLeader: state.leader >= 0, back: null });
+    } else if (latest?.back === null) {
+      latest.hadLeader ||= state.leader >= 0;
     }
   }
   return periods;
+}
+
+/**
+ * Whether a node that is missing from the first captured ISR was added by a reassignment. Metadata lists the old and the new replicas
+ * together, so a partition that has a full ISR by the topic's replication factor is not under-replicated.
+ */
+function isNew(cluster: Cluster, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
+  const first = states.find(({ replicas }) => replicas.length > 0);
+  if (!first?.replicas.includes(nodeId)) return true;
+  if (first.offlineReplicas?.includes(nodeId)) return false;
+  if (cluster.operations.isAdding(first.server, partition.topic.name, partition.index, nodeId)) return true;
+  // A reassignment that removes this node says nothing about the replication factor before it.
+  const staysReplica = partition.topic.stateOf(partition.index)?.replicas.includes(nodeId) === true;
+  return staysReplica && (states[0] ?? first).isr.length >= (replicaCounts(cluster, partition.topic)?.least ?? Number.POSITIVE_INFINITY);
+}
+
+const knownCounts = derived(() => new Map<Topic, { readonly least: number; readonly most: number } | null>());
+
+/** The range of the number of replicas over a topic's partitions; null if the capture lists none. */
+function replicaCounts(cluster: Cluster, topic: Topic) {
+  return interned(knownCounts(cluster), topic, () => {
+    const counts = topic.replicaLists.map(({ length }) => length).filter((count) => count > 0);
+    return counts.length === 0
+      ? null
+      : { least: counts.reduce((one, other) => Math.min(one, other)), most: maxOf(counts, (count) => count) };
+  });
+}
+
+const followedProducers = derived(() => new Map<Client, boolean | null>());
+
+/** Whether the partitions to which a request writes have followers; null if the capture doesn't show that. */
+export function hasFollowers(cluster: Cluster, { apiKey, client }: Origin): boolean | null {
+  // Kafka's own topics are rarely listed, and have three replicas by default.
+  if (apiKey !== PRODUCE) return brokerCount(cluster) > 1 || null;
+  return interned(followedProducers(cluster), client, () => {
+    const topics = (flowsByClient(cluster).get(client) ?? []).flatMap(({ role, topic }) => (role === 'producer' ? topic : []));
+    const isFollowed = (topic: Topic) =>
+      (replicaCounts(cluster, topic)?.most ?? 0) > 1 || topic.flows.some(({ role }) => role === 'follower');
+    if (topics.some(isFollowed)) return true;
+    return topics.length > 0 && topics.every((topic) => replicaCounts(cluster, topic) !== null) ? false : null;
+  });
 }
 
 /**

@@ -34,6 +34,18 @@ export function leaderMoves(cluster: Cluster): LeaderMove[] {
   );
 }
 
+/** The partitions that had no leader, and no in-sync replica that could lead, when they were first listed. */
+export function offlineFromTheStart(cluster: Cluster) {
+  return partitionHistories(cluster).flatMap(({ partition, leaders: states }) => {
+    const [state] = states;
+    if (state === undefined || state.leader >= 0 || state.replicas.length === 0) return [];
+    // A new partition is also without a leader for a moment, but its replicas are online.
+    if (!state.isr.every((nodeId) => state.offlineReplicas?.includes(nodeId)) || state.offlineReplicas?.length === 0) return [];
+    const replicas = state.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server));
+    return { partition, state, replicas, first: state.since, back: nextLeader(states, 0) };
+  });
+}
+
 /**
  * Whether the leader really changed. Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client
  * under the same epoch. All its agents accept records, so a Produce shows a move only between replicas.

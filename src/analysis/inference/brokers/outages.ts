@@ -9,14 +9,14 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
-import { SILENCE_MILLIS } from '../../model/servers.ts';
+import { type AnnouncementKind, SILENCE_MILLIS } from '../../model/servers.ts';
 import type { PartitionState } from '../../model/topics.ts';
 import { lacksPackets, wouldShow, wouldShowResponse } from '../coverage.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { stalls } from '../network/paths.ts';
 import { coveredWaits, freezes } from './freezes.ts';
-import { outOfSyncPeriodsWithin } from './isr.ts';
-import { isNotAccepted, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
+import { hasFollowers, outOfSyncPeriodsWithin } from './isr.ts';
+import { isNotAccepted, isSilent, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { type Wait, waits } from './waits.ts';
 
 // Determines when a broker was down. Each row has a test in test/analysis/findings/outages.test.ts.
@@ -27,7 +27,7 @@ import { type Wait, waits } from './waits.ts';
 // |   - new ones are refused or get no reply                                  | stopped              |                  |
 // |   - a proxy closes new ones for its TLS server name without a reply       | stopped              |                  |
 // |   - this cuts off Produce or Fetch, and it is not back within 3 s         | stopped              |                  |
-// |   - it has just sent its clients to other leaders                         | shutdown             |                  |
+// |   - it has just sent its clients to other leaders, and stays in no ISR    | shutdown             |                  |
 // |   - none of these: the connections may have been idle                     | unproven             |                  |
 // | A listener sends no response for 4 s, while                               |                      | freezes.ts       |
 // |   - several connections wait, one for something that needs no follower    | unresponsive         |                  |
@@ -62,8 +62,8 @@ export interface Outage {
   first: PacketPosition;
   back: PacketPosition | null;
   readonly stops: Stop[];
-  /** The controller responded that it had moved the broker's partitions to other leaders. */
-  hasHandedOver?: boolean;
+  /** What the broker and the controller said about a controlled shutdown. Without this, such a shutdown is only inferred. */
+  announced?: Exclude<AnnouncementKind, 'start'>;
 }
 
 /** Evidence of an outage at one listener. */
@@ -82,8 +82,18 @@ export const outages = derived((cluster): Outage[] => {
   // back.
   for (const outage of all.filter(({ stops }) => stops.length > 0))
     outage.back ??= silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
-  return inOrder([...all, ...silentFollowers(cluster, byTime(all))]);
+  const withFollowers = inOrder([...all, ...silentFollowers(cluster, byTime(all))]);
+  for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back ??= returnToIsr(cluster, outage);
+  return withFollowers;
 });
+
+/** When a broker that had stopped was first seen in an ISR again. */
+function returnToIsr(cluster: Cluster, { nodeId, seenAt, first, stops }: Outage): PacketPosition | null {
+  const returns = outOfSyncPeriodsWithin(cluster, seenAt, interval(first, null, ISR_MILLIS))
+    .flatMap((period) => (period.nodeId === nodeId && period.back) || [])
+    .filter((back) => elapsed(stops[0]?.at ?? first, back) > EARLY_MILLIS);
+  return returns.length === 0 ? null : spanOf(returns).first;
+}
 
 const outagesByTime = derived((cluster) => byTime(outages(cluster)));
 
@@ -213,7 +223,7 @@ function addShutdowns(all: Outage[], cluster: Cluster): void {
       if (stopped === undefined) all.push(shutdown);
       open.set(broker, shutdown);
     }
-    shutdown.hasHandedOver ||= kind === 'handed-over';
+    if (shutdown.announced !== 'handed-over') shutdown.announced = kind;
   }
 }
 
@@ -252,6 +262,12 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
 
 export function brokerOf(cluster: Cluster, { nodeId, seenAt }: Outage): Broker {
   return nodeId === null ? brokerAt(cluster, seenAt) : brokerWithId(cluster, nodeId, seenAt);
+}
+
+/** Whether another listener of the broker responded during the outage. */
+export function keptResponding(cluster: Cluster, outage: Outage): boolean {
+  const others = brokerOf(cluster, outage).servers.filter((server) => !outage.servers.includes(server));
+  return others.some((server) => !isSilent(cluster, server, outage.first, outage.back));
 }
 
 /** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
@@ -293,12 +309,14 @@ function isCertain(cluster: Cluster, { outcome, origin, until }: Wait): boolean 
   return isAtEdge ? !lacksPackets(cluster) : wouldShowResponse(cluster, origin, until);
 }
 
-function isDelayedBy(cluster: Cluster, outage: Outage, { origin: { server, first }, needsIsr, until, millis }: Wait): boolean {
+function isDelayedBy(cluster: Cluster, outage: Outage, { origin, needsIsr, until, millis }: Wait): boolean {
+  const { server, first } = origin;
   // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
   const processingStart = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
   if (![first, processingStart].some((at) => isDuring(cluster, outage, server, at))) return false;
+  if (outage.servers.includes(server)) return true;
   // A controlled shutdown first removes the broker from every ISR, so it delays no leader.
-  return outage.servers.includes(server) || (needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS);
+  return needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS && hasFollowers(cluster, origin) !== false;
 }
 
 /** False only if the broker is known to hold no replica of the topic. */

@@ -51,7 +51,7 @@ export interface Stop extends Closure {
   readonly cutOff: readonly Origin[];
   /** The broker served Produce or Fetch until the stop, and had not left any ISR. */
   readonly wasBusy: boolean;
-  /** The broker was busy and redirected no client to another leader, although the capture would have shown that. */
+  /** The broker stayed in an ISR, or it was busy and redirected no client to another leader, although the capture would have shown that. */
   readonly isAbrupt: boolean;
 }
 
@@ -83,12 +83,16 @@ function silenceAt(cluster: Cluster, server: Server, at: PacketPosition): Silenc
   return lastWhere(history(cluster).silences.get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
 }
 
-/**
- * If the capture lacks a connection's FIN, the connection seems to survive the stop. In that case a long silence of the server counts as a
- * stop.
- */
-function seemsStopped(cluster: Cluster, server: Server, at: PacketPosition, closed: number): boolean {
-  const silence = lacksPackets(cluster) && closed >= MIN_CONNECTIONS ? silenceAt(cluster, server, at) : undefined;
+/** Whether a server sent no response from shortly after one time until shortly before another; a null `to` is the end of the capture. */
+export function isSilent(cluster: Cluster, server: Server, from: PacketPosition, to: PacketPosition | null): boolean {
+  const end = silenceAt(cluster, server, from)?.to;
+  if (end === undefined) return cluster.servers.of(server).lastResponse === null;
+  return end === null || elapsed(end, to ?? cluster.capture.end) < EARLY_MILLIS;
+}
+
+/** Whether a server that had been responding fell silent for longer than a restart takes. */
+function fellSilent(cluster: Cluster, server: Server, at: PacketPosition): boolean {
+  const silence = silenceAt(cluster, server, at);
   return Boolean(silence?.from) && elapsed(at, silence?.to ?? cluster.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
 }
 
@@ -114,15 +118,17 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);
   // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader.
   const wasBusy = isServing && !hasLeftIsr(cluster, server, at, lastProduce);
-  const handover = hasRedirected && !wasBusy ? redirect : null;
+  const isUnplanned = stayedInIsr(cluster, server, closure);
+  const handover = hasRedirected && !wasBusy && !isUnplanned ? redirect : null;
   const before = { ...at, seconds: at.seconds - HANDOVER_MILLIS / 1000 };
   const isFullyCaptured = (endpoint: string) => wouldShow(cluster, { server, endpoint }, before, at);
   const wouldShowHandover =
     transfers.some(({ endpoint }) => isFullyCaptured(endpoint)) || closed.every(({ client }) => isFullyCaptured(client));
   const isBackAtOnce = elapsed(at, closure.back) < RESTART_MILLIS;
   const cutOffRecords = transfers.length > 0 && (closed.length >= MIN_CONNECTIONS || !wasBusy);
-  const isProven = failed.length > 0 || (!isBackAtOnce && (handover !== null || cutOffRecords));
-  return { ...closure, server, isProven, handover, cutOff, wasBusy, isAbrupt: wasBusy && !hasRedirected && wouldShowHandover };
+  const isProven = failed.length > 0 || (!isBackAtOnce && ((hasRedirected && !wasBusy) || cutOffRecords));
+  const isAbrupt = isUnplanned || (wasBusy && !hasRedirected && wouldShowHandover);
+  return { ...closure, server, isProven, handover, cutOff, wasBusy, isAbrupt };
 }
 
 /**
@@ -136,40 +142,72 @@ function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastPr
   });
 }
 
+/** Whether the broker was still listed in an ISR well after it had stopped, which rules out a controlled shutdown. */
+function stayedInIsr(cluster: Cluster, server: Server, { at, back }: Closure): boolean {
+  return outOfSyncPeriodsWithin(cluster, server, interval(at, at, 0, SHUTDOWN_MILLIS)).some(({ nodeId, before }) => {
+    // The last member of an ISR can't be removed from it.
+    if (before === null || before.isr.length < 2 || nodeId !== brokerAt(cluster, server).nodeId) return false;
+    return elapsed(at, before.seen) > EARLY_MILLIS && elapsed(before.since, at) > 0 && !(elapsed(back, before.seen) > 0);
+  });
+}
+
 /** Finds the moments at which a server closed connections and no open connection survived. `all` must be sorted by start time. */
 function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[]): Generator<Closure> {
   const endOf = ({ ended, last }: Connection) => ended ?? last;
+  const later = (one: PacketPosition | null, other: PacketPosition) => (one === null || isAfter(other, one) ? other : one);
   const closings = all
     .filter((each) => each.endedBy === 'server' && isServed(each))
     .sort((one, other) => compareTimes(endOf(one), endOf(other)));
+  const refused = all.filter(({ outcome }) => outcome === 'refused');
   let begun = 0;
-  let lastServed = -1;
-  let stoppedAfter = -1;
+  /** The indexes in `all` of the connections before and after a closure that show the listener at work. */
+  let [lastWorking, nextWorking] = [-1, 0];
+  let stoppedAfter: number | null = null;
+  /** The last end of the connections that have begun, and of those among them that the server didn't close. */
   let servedUntil: PacketPosition | null = null;
+  let keptUntil: PacketPosition | null = null;
   for (let index = 0; index < closings.length; ) {
     const from = index++;
     const at = endOf(closings[from] as Connection);
     while (index < closings.length && elapsed(at, endOf(closings[index] as Connection)) < STOP_MILLIS) index++;
-    const closed = closings.slice(from, index);
-    const end = endOf(closed.at(-1) as Connection);
+    const end = endOf(closings[index - 1] as Connection);
     for (let next = all[begun]; next !== undefined && !isAfter(next.first, end); next = all[++begun]) {
       if (!isServed(next)) continue;
-      lastServed = begun;
-      if (servedUntil === null || isAfter(endOf(next), servedUntil)) servedUntil = endOf(next);
+      if (showsWork(next)) lastWorking = begun;
+      servedUntil = later(servedUntil, endOf(next));
+      if (next.endedBy !== 'server') keptUntil = later(keptUntil, endOf(next));
     }
-    const closedAll = elapsed(at, servedUntil) < STOP_MILLIS;
-    const isStillDown = stoppedAfter === lastServed;
-    if (isStillDown || !(closedAll || seemsStopped(cluster, server, at, closed.length))) continue;
-    stoppedAfter = lastServed;
-    let again = begun;
-    while (again < all.length && !isServed(all[again] as Connection)) again++;
-    const attempts = all.slice(lastServed + 1, again).filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
+    if (stoppedAfter === lastWorking) continue;
+    nextWorking = Math.max(nextWorking, begun);
+    while (nextWorking < all.length && !showsWork(all[nextWorking] as Connection)) nextWorking++;
+    const back = all[nextWorking]?.first ?? null;
+    const areSeveral = index - from >= MIN_CONNECTIONS;
+    const refusal = lastWhere(refused, ({ first }) => elapsed(at, first) < STOP_MILLIS)?.first ?? null;
+    const isRefusing = areSeveral && elapsed(at, refusal) >= 0;
+    // On a path that is cut, the FIN of a process that has ended is sent only after the data before it has been acknowledged.
+    const hasLateFins =
+      isRefusing &&
+      !(elapsed(at, keptUntil) >= STOP_MILLIS) &&
+      elapsed(at, servedUntil) < SHUTDOWN_MILLIS &&
+      !(elapsed(back, servedUntil) > 0);
+    // If the capture lacks a connection's FIN, the connection seems to survive the stop.
+    const lacksFins = areSeveral && lacksPackets(cluster) && fellSilent(cluster, server, at);
+    if (!(elapsed(at, servedUntil) < STOP_MILLIS || hasLateFins || lacksFins)) continue;
+    stoppedAfter = lastWorking;
+    while (hasLateFins && index < closings.length && !isAfter((closings[index] as Connection).first, end)) index++;
+    const closed = closings.slice(from, index);
+    const attempts = all.slice(lastWorking + 1, nextWorking).filter((each) => !isServed(each) && elapsed(each.first, at) < STOP_MILLIS);
     const failed = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS ? attempts : [];
     const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
     // Connections that were both opened and closed after `at` were closed individually, not by the stop.
     const open = closed.filter(({ first }) => isAfter(at, first));
-    yield { at, closed: failed.length > 0 ? closed : open, backlog, failed, back: all[again]?.first ?? null };
+    yield { at, closed: failed.length > 0 ? closed : open, backlog, failed, back };
   }
+}
+
+/** Whether a connection shows that the listener worked at its first packet. An idle one from before the capture is first seen by its FIN. */
+function showsWork(connection: Connection): boolean {
+  return isServed(connection) && (connection.attempts > 0 || connection.serverBytes > 0);
 }
 
 export function isNotAccepted({ outcome }: Connection): boolean {

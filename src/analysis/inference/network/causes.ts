@@ -15,7 +15,7 @@ import { bothWays, type Path } from './paths.ts';
 //
 // A new sign needs a case in test/analysis/rules/network-causes.test.ts and a row in docs/network.md.
 
-/** The possible causes, in the order in which a finding lists them. */
+/** The possible causes, the most specific first. */
 export const CAUSES = [
   'idle-timeout',
   'accept-queue',

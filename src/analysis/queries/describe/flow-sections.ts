@@ -149,11 +149,11 @@ export function lossSection(facts: PageFacts, { flows, about }: FlowView): Secti
   );
 }
 
-function duplicateSentence({ records, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
+function duplicateSentence({ records, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
   const outcome = isProven
     ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
     : plain('one of the copies got no acknowledgement');
-  return message`${say.client(retry.origin.client)} sent ${say.counted(records, 'record')} twice; ${outcome}`;
+  return message`${say.client(retry.origin.client)} sent ${say.counted(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
 }
 
 /** A client's own page has its transactions in its profile. */

@@ -12,6 +12,11 @@ export const answerOverdue: Rule = {
   docs: {
     title: 'Request without a response',
     what: 'When the capture ended, clients had been waiting for a response for five seconds or more.',
+    causes: [
+      'The server was frozen or overloaded.',
+      'The request waited for a slow follower.',
+      'The network lost the request or the response.',
+    ],
     routineWhen: 'The capture of that connection ended earlier than the rest.',
     action: 'Check whether the server is frozen or overloaded. Capture for longer to see whether the response arrives.',
   },

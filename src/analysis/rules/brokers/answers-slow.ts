@@ -9,7 +9,8 @@ import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { brokerOf, type Outage, waitsByCause } from '../../inference/brokers/outages.ts';
+import { hasFollowers } from '../../inference/brokers/isr.ts';
+import { brokerOf, type Outage, outageAt, waitsByCause } from '../../inference/brokers/outages.ts';
 import { type Wait, waitsByFault } from '../../inference/brokers/waits.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { networkCauses, type PathFault } from '../../inference/network/path-faults.ts';
@@ -34,6 +35,8 @@ const promptApis = apiKeysOf(
   'DescribeConfigs',
 );
 
+const ACTION_WITHOUT_FOLLOWERS = "Check this broker's disks, CPU and request queue.";
+
 export const answersSlow: Rule = {
   code: 'answers-slow',
   docs: {
@@ -41,6 +44,11 @@ export const answersSlow: Rule = {
     what:
       'Responses were more than a second late. Time that a request allows the broker to wait, such as fetch.max.wait.ms, is not ' +
       'counted.',
+    causes: [
+      'The broker is short of CPU, its disks are slow, or its request queue is full.',
+      'A follower in the ISR is slow. This delays only offset commits, transactions and Produce requests with acks=all.',
+      'The network delayed the request or the response.',
+    ],
     routineWhen: 'It happens only a few times, for example while a broker starts.',
     action:
       "If only offset commits and Produce requests with acks=all are late, check the followers. Otherwise check this broker's disks, " +
@@ -80,24 +88,27 @@ function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wa
 function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wait>): Finding {
   const { words, fields } = describeWaits(cluster, group);
   const follower = brokerOf(cluster, outage);
-  const needIsr = group.every(({ needsIsr }) => needsIsr);
   return {
     ...fields,
-    title: message`${words.titleBrokers} waited ${words.duration} for ${say.broker(follower)} to replicate`,
+    title: message`${say.counted(group.length, 'response')} came ${words.duration} late while ${say.broker(follower)} did not replicate`,
     text: [
-      message`${words.responses} came late, by ${words.duration}`,
-      message`${words.listeners} had to wait for a follower, ${say.broker(follower)}`,
+      message`${words.responses} from ${words.listeners} came late, by ${words.duration}`,
+      message`such requests wait for every follower in the ISR, and ${say.broker(follower)} was not replicating`,
     ],
     about: { ...fields.about, brokers: [...fields.about.brokers, follower] },
     harm: group.length >= MIN_RESPONSES ? fields.harm : null,
     subjects: fields.about.clients,
-    explainedBy: [outage, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+    explainedBy: [outage, ...belowMinIsr(cluster, group[0])],
   };
 }
 
 function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Finding {
   const { words, fields } = describeWaits(cluster, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
+  const followed = needIsr ? group.map(({ origin }) => hasFollowers(cluster, origin)) : [];
+  // The outage of one listener also delays the others, such as the one that followers use.
+  const [{ origin, broker }] = group;
+  const outage = outageAt(cluster, server, origin.first, (each) => brokerOf(cluster, each) === broker);
   const shrunk = needIsr ? shrunkAfter(cluster, group[0]) : [];
   return {
     ...fields,
@@ -107,11 +118,12 @@ function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Fi
       message`this delayed ${words.clients}`,
       lacksTcpEvidence(cluster, server)
         ? NO_TCP_EVIDENCE
-        : needIsr && message`such requests wait for the whole ISR, so a follower may be the slow broker`,
+        : needIsr && followed.every(Boolean) && message`such requests also wait for every follower in the ISR`,
     ],
+    action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,
     subjects: fields.about.clients,
-    explainedBy: [server, ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+    explainedBy: [outage ?? server, ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
   };
 }
 

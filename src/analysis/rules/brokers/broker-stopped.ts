@@ -1,11 +1,13 @@
+import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { EARLY_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { brokerCount, mayBeOneCluster } from '../../entities/brokers.ts';
-import type { Rule, Sentences } from '../../findings/rule.ts';
+import { lossesOf } from '../../entities/losses.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { brokerOf, type Outage, outages } from '../../inference/brokers/outages.ts';
+import { brokerOf, ISR_MILLIS, keptResponding, type Outage, outages } from '../../inference/brokers/outages.ts';
 import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -17,7 +19,14 @@ export const brokerStopped: Rule = {
   code: 'broker-stopped',
   docs: {
     title: 'Broker stopped',
-    what: 'A broker closed all its connections because it was shut down, was killed, or crashed.',
+    what:
+      'A broker closed all its connections, or asked for a controlled shutdown. ' +
+      'Even a controlled shutdown can lose records that were written with acks=1, because the new leader need not have them.',
+    causes: [
+      'The broker was shut down, as in a rolling restart.',
+      'The broker was killed, or it crashed.',
+      'A proxy in front of the broker failed.',
+    ],
     routineWhen: 'It is a controlled shutdown, as in a rolling restart, and clients reach the new leaders within seconds.',
     action: "If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer.",
   },
@@ -27,17 +36,19 @@ export const brokerStopped: Rule = {
       const closed = outage.stops.flatMap((stop) => stop.closed);
       const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
       const isHarmless = mayHaveFailedOver(cluster, outage, failed);
-      const { title, text } = describeStop(cluster, outage, broker, listener);
+      const { text, ...account } = describeStop(cluster, outage, broker, listener);
+      const lost = recordsLostIn(cluster, outage);
       const isGone = (outage.kind === 'stopped' || closed.length > 0) && !isSeenAgain(cluster, outage);
       yield {
         ...fields,
-        title,
+        ...account,
         text: [
           ...text,
           delay?.effect ?? (!isHarmless && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
           outage.back === null
             ? isGone && message`the broker was not seen again`
             : message`the broker was back within ${say.duration(millis)}`,
+          lost > 0 && message`the log lost ${say.counted(lost, 'record')} that this broker had acknowledged`,
         ],
         count: closed.length || 1,
         ...(closed[0] && { client: closed[0].client }),
@@ -49,25 +60,34 @@ export const brokerStopped: Rule = {
 };
 
 /** How the broker stopped, as far as the capture shows it. */
-function describeStop(cluster: Cluster, outage: Outage, broker: Message, listener: Message): { title: Message; text: Sentences } {
-  const { kind, stops, hasHandedOver, seenAt } = outage;
-  if (hasHandedOver || stops.some(({ handover }) => handover)) {
+function describeStop(cluster: Cluster, outage: Outage, broker: Message, listener: Message): OwnFields {
+  const { kind, stops, announced, seenAt } = outage;
+  const hasRedirected = stops.some(({ handover }) => handover);
+  if (announced === 'handed-over' || (announced && hasRedirected)) {
     return {
       title: message`${broker} went through a controlled shutdown`,
-      text: [message`${listener} handed over its partitions in a controlled shutdown`],
+      text: [message`${listener} handed over its leaderships in a controlled shutdown`],
+    };
+  }
+  if (announced) {
+    return {
+      title: message`${broker} began a controlled shutdown`,
+      text: [message`${listener} asked for a controlled shutdown${stops.length > 0 ? ', and stopped' : ''}`],
     };
   }
   if (kind === 'shutdown') {
     return {
-      title: message`${broker} began a controlled shutdown`,
-      text: [message`${listener} asked for a controlled shutdown${stops.length > 0 ? ', and stopped' : ''}`],
+      title: message`${broker} handed over leaderships and stopped`,
+      text: [message`${listener} redirected clients to other leaders, and then closed all its connections`],
+      probableCause: message`the stop was a controlled shutdown`,
     };
   }
   // The capture shows only the leader's side, which doesn't reveal how the follower went down.
   if (stops.length === 0) {
     return {
       title: message`${broker} stopped replicating from its leader`,
-      text: [message`${listener} stopped fetching as a follower and closed its connection`, message`it probably went down`],
+      text: [message`${listener} stopped fetching as a follower and closed its connection`],
+      probableCause: !keptResponding(cluster, outage) && message`the broker went down`,
     };
   }
   if (stops.every(({ closed }) => closed.every(({ isReset }) => isReset)) && lacksTcpEvidence(cluster, seenAt)) {
@@ -80,10 +100,7 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
   if (seenAt.isShared) {
     return {
       title: message`${broker} closed all its connections`,
-      text: [
-        closedAll,
-        message`its address serves several TLS server names, so either the broker stopped or a proxy in front of it failed`,
-      ],
+      text: [closedAll, message`its address serves several TLS server names, and the capture does not show what is behind it`],
     };
   }
   if (stops.some(({ isAbrupt }) => isAbrupt)) {
@@ -96,6 +113,20 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
       message`it stopped, but the capture ${mayHaveMissedHandover(cluster, outage) ? 'began too late to' : 'does not'} show how`,
     ],
   };
+}
+
+const lossesByServer = derived((cluster) => indexed(lossesOf(cluster), ({ origin }) => origin.server));
+
+/** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
+function recordsLostIn(cluster: Cluster, outage: Outage): number {
+  const { first, stops, servers } = outage;
+  const losses = [...new Set([...servers, ...brokerOf(cluster, outage).servers])].flatMap(
+    (server) => lossesByServer(cluster).get(server) ?? [],
+  );
+  return sumOf(losses, ({ origin, proof, records }) => {
+    const isBefore = elapsed(origin.first, stops[0]?.at ?? first) >= 0 && elapsed(origin.last, first) < ISR_MILLIS;
+    return isBefore && elapsed(proof.last, first) < EARLY_MILLIS ? records : 0;
+  });
 }
 
 /** Whether another listener of the broker responded after the stop, or the broker registered with the controller. */

@@ -1,11 +1,11 @@
 import { grouped, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed, inOrder, spanOf } from '../../../origin/instants.ts';
+import { inOrder, spanOf } from '../../../origin/instants.ts';
 import { EARLY_MILLIS } from '../../../origin/timings.ts';
 import type { Stall } from '../../entities/connections.ts';
 import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { type Outage, outages } from '../../inference/brokers/outages.ts';
+import { keptResponding, type Outage, outages } from '../../inference/brokers/outages.ts';
 import { serverSilences } from '../../inference/brokers/silent-servers.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { runsOf } from '../../inference/network/path-faults.ts';
@@ -20,6 +20,11 @@ export const brokerUnresponsive: Rule = {
     what:
       'A broker kept its connections open, but sent no responses or stopped fetching as a follower. Other brokers delay their responses ' +
       'to acks=all requests until it leaves the ISR.',
+    causes: [
+      'The broker was frozen by a long garbage collection, a stalled disk, a lack of CPU, or a paused VM or container.',
+      'The broker was cut off from its leaders, or from a proxy in front of it.',
+      'If only TCP could be read, the server may have been waiting for a follower or a rebalance.',
+    ],
     routineWhen: 'Never.',
     action: 'Look for a long garbage collection, a stalled disk, or a paused VM or container on that broker.',
   },
@@ -35,32 +40,28 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
   const { broker, listener, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
   const { seenAt, back } = outage;
   const time = back === null ? message`for the last ${say.duration(millis)} of the capture` : message`for ${say.duration(millis)}`;
-  const ending = [delay?.effect, back && message`then the broker recovered`];
   const common = { ...fields, count: 1, harm: { kind: 'blocked', clients: clientCount, millis } } as const;
   if (outage.servers.length === 0) {
     return {
       ...common,
       title: message`${broker} did not replicate ${time}`,
-      text: [message`${listener} was silent as a follower ${time}`, message`it was probably frozen or cut off from its leader`, ...ending],
+      text: [message`${listener} was silent as a follower ${time}`, delay?.effect, back && message`then it fetched again`],
       evidence: { view: 'lines', slowerThanSeconds: 2 },
     };
   }
-  const account = lacksTcpEvidence(cluster, seenAt)
-    ? [message`${listener} was not heard from ${time}, although requests were waiting`, NO_TCP_EVIDENCE]
-    : [
-        message`${listener} responded to nothing ${time}, although requests were waiting`,
-        message`it was probably frozen${seenAt.isShared ? ', or cut off from a proxy in front of it' : ''}`,
-      ];
-  // Another listener of the broker may have responded.
-  const isWhole = fields.about.brokers.every(({ servers }) =>
-    servers.every(
-      (server) => outage.servers.includes(server) || !(elapsed(outage.first, cluster.servers.of(server).lastResponse) > EARLY_MILLIS),
-    ),
-  );
+  const isWhole = !keptResponding(cluster, outage);
+  const isUnclear = lacksTcpEvidence(cluster, seenAt);
   return {
     ...common,
     title: message`no response came from ${isWhole ? broker : listener} ${time}`,
-    text: [...account, ...ending],
+    text: [
+      message`${listener} ${isUnclear ? 'was not heard from' : 'responded to nothing'} ${time}, although requests were waiting`,
+      isUnclear && NO_TCP_EVIDENCE,
+      delay?.effect,
+      back && message`then the broker recovered`,
+    ],
+    // A shared address is that of a proxy, whose connection to the broker the capture doesn't show.
+    probableCause: isWhole && !isUnclear && !seenAt.isShared && message`the broker was frozen`,
     evidence: { view: 'trace', server: seenAt },
   };
 }
@@ -79,9 +80,10 @@ function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
     text: [
       message`${say.listed(servers.map((each) => say.listener(cluster, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
       message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${clients.length > 0 ? say.clients(clients) : say.hosts(hosts)}, so the network was up`,
-      message`${likelyCause(run)} (inferred from TCP alone)`,
+      message`this is inferred from TCP alone`,
       run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
     ],
+    probableCause: causeOf(run),
     about: { ...atServers(cluster, servers), clients, hosts },
     count: 1,
     ...spanOf(run),
@@ -92,11 +94,9 @@ function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
   };
 }
 
-function likelyCause(run: NonEmpty<Stall>): Message {
+function causeOf(run: NonEmpty<Stall>): Message | false {
   const names = new Set(run.flatMap(({ server }) => (server.isShared ? (server.name ?? []) : [])));
-  if (names.size > 1) return message`these names share one address, so the process there, a proxy or a broker, was probably frozen`;
+  if (names.size > 1) return message`the process that serves all these names was frozen`;
   // If only one client host waits, all its requests may be JoinGroups or Produce requests with acks=all.
-  return unique(run, pathKey).length > 1
-    ? message`the server was probably frozen`
-    : message`the server was either frozen, or waiting for a follower or a rebalance`;
+  return unique(run, pathKey).length > 1 && message`the server was frozen`;
 }

@@ -8,6 +8,11 @@ export const givenUp: Rule = {
   docs: {
     title: 'Request timed out at the client',
     what: 'Clients closed their connections after waiting five seconds or more for a response.',
+    causes: [
+      'The server was frozen or overloaded.',
+      'The request waited for a slow follower.',
+      'The network lost the request or the response.',
+    ],
     routineWhen: 'The client was shutting down.',
     action:
       "Check the server's load and its followers. The server may have carried out the request even though the client saw no response.",

@@ -16,18 +16,22 @@ export const isrShrunk: Rule = {
   docs: {
     title: 'Under-replicated partitions',
     what:
-      'A replica is not in the ISR, so its partitions are under-replicated. Redpanda always lists all replicas as the ISR, so a lagging ' +
-      'replica does not show there.',
-    routineWhen:
-      "The replica's broker is being restarted, or is catching up after a reassignment. Observers in Confluent Platform are outside the " +
-      'ISR by design.',
+      'A replica is not in the ISR of partitions that have a leader. A replica that a reassignment is adding does not count, if the ' +
+      'capture shows that. Redpanda always lists all replicas as the ISR, so a lagging replica does not show there.',
+    causes: [
+      "The replica's broker is down, frozen, or cut off from the leader.",
+      'The replica has not caught up with the leader for replica.lag.time.max.ms.',
+      'A reassignment that began before the capture is adding the replica.',
+    ],
+    routineWhen: "The replica's broker is being restarted. Observers in Confluent Platform are outside the ISR by design.",
     action: "Check the replica's broker. Produce requests with acks=all fail once the ISR is smaller than min.insync.replicas.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {
     const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
     const unplanned = outOfSyncPeriods(cluster).filter(
-      (period) => !reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
+      (period) =>
+        period.hadLeader && !reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
     );
     const causeOf = ({ nodeId, broker, state }: OutOfSyncPeriod) => outageBehind(cluster, nodeId, state) ?? broker;
     for (const [cause, group] of indexed(unplanned, causeOf)) {

@@ -1,19 +1,27 @@
 import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import type { Broker } from '../../entities/brokers.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { type LeaderMove, leaderMoves } from '../../inference/brokers/leader-moves.ts';
+import { type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import type { Cluster } from '../../model/cluster.ts';
+
+const listingApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
 export const leaderChanged: Rule = {
   code: 'leader-changed',
   docs: {
     title: 'Leader change or offline partition',
     what: 'Another broker became the leader of some partitions, or the partitions lost their leader and went offline.',
+    causes: [
+      "The old leader's broker stopped, froze, or lost contact with the controller.",
+      'An operator or the controller elected the preferred leader, or a reassignment removed the old one.',
+      'A partition is offline while none of its in-sync replicas is available.',
+    ],
     routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
     action: "If the change was not planned, read the old leader's log at that time.",
   },
@@ -35,10 +43,25 @@ export const leaderChanged: Rule = {
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
           ...aboutResource(group[0].partition.topic),
-          evidence: { view: 'lines', apis: [...new Set([...apiKeysOf('Metadata', 'DescribeTopicPartitions'), ...shownBy])] },
+          evidence: { view: 'lines', apis: [...new Set([...listingApis, ...shownBy])] },
           explainedBy: cause === undefined ? group.map(({ to }) => to) : [cause],
         };
       }
+    }
+    for (const group of grouped(offlineFromTheStart(cluster), ({ partition }) => [partition.topic.clusterId])) {
+      const replicas = [...new Set(group.flatMap((each) => each.replicas))];
+      const partitions = unique(group, ({ partition }) => partition);
+      const where = message`${partitions.length === 1 ? 'its' : 'their'} ${say.plural(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} on ${say.brokers(replicas)}`;
+      const outages = group.flatMap(({ state }) => state.replicas.flatMap((nodeId) => outageBehind(cluster, nodeId, state) ?? []));
+      yield {
+        ...describeOffline(cluster, group, replicas, where),
+        title: message`${say.partitions(partitions)} ${partitions.length === 1 ? 'was' : 'were'} offline`,
+        count: group.length,
+        ...spanOf(group.map(({ first }) => first)),
+        ...aboutResource(group[0].partition.topic),
+        evidence: { view: 'lines', apis: listingApis },
+        explainedBy: outages,
+      };
     }
   },
 };
@@ -57,17 +80,27 @@ function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 
       about: { brokers: [...oldLeaders, ...newLeaders], topics },
     };
   }
-  const millis = maxOf(moves, ({ first, back }) => elapsed(first, back ?? cluster.capture.end));
-  const effect = message`${which} went offline and had no leader`;
+  const lastLeaders = message`the last ${oldLeaders.length === 1 ? 'leader was' : 'leaders were'} ${say.brokers(oldLeaders)}`;
+  return { title: message`${which} went offline`, ...describeOffline(cluster, moves, oldLeaders, lastLeaders) };
+}
+
+function describeOffline(
+  cluster: Cluster,
+  periods: readonly Pick<LeaderMove, 'partition' | 'first' | 'back'>[],
+  brokers: readonly Broker[],
+  whichBrokers: Message,
+): Pick<Finding, 'text' | 'about' | 'harm'> {
+  const partitions = unique(periods, ({ partition }) => partition);
+  const millis = maxOf(periods, ({ first, back }) => elapsed(first, back ?? cluster.capture.end));
+  const which = say.partitions(partitions);
   return {
-    title: message`${which} went offline`,
     text: [
       message`${which} had no leader`,
-      message`the last ${oldLeaders.length === 1 ? 'leader was' : 'leaders were'} ${say.brokers(oldLeaders)}`,
-      moves.every(({ back }) => back !== undefined) &&
-        message`the capture shows a leader again ${moves.length === 1 ? 'after' : 'within'} ${say.duration(millis)}`,
+      whichBrokers,
+      periods.every(({ back }) => back !== undefined) &&
+        message`the capture shows a leader again ${periods.length === 1 ? 'after' : 'within'} ${say.duration(millis)}`,
     ],
-    about: { brokers: oldLeaders, topics },
-    harm: { kind: 'blocked', clients: 1, millis, effect },
+    about: { brokers, topics: unique(partitions, ({ topic }) => topic) },
+    harm: { kind: 'blocked', clients: 1, millis, effect: message`${which} went offline and had no leader` },
   };
 }

@@ -2,7 +2,7 @@ import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
+import { EARLY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { isAdvertised } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -20,9 +20,12 @@ export const connectionRefused: Rule = {
   code: 'connection-refused',
   docs: {
     title: 'Connection refused',
-    what:
-      'A host refused connections, because nothing listens on the port or a firewall rejects them. A proxy refuses by accepting a ' +
-      'connection and closing it without a reply.',
+    what: 'A host refused connections. A proxy refuses by accepting a connection and closing it without a reply.',
+    causes: [
+      'The broker is down, or is still starting.',
+      'Nothing listens on that port, because the address in bootstrap.servers or advertised.listeners is wrong.',
+      'A firewall or a connection limit rejects the connections.',
+    ],
     routineWhen: 'The broker was starting, and other brokers served the clients meanwhile.',
     action: 'Check that the broker is running. Then check its listeners and advertised.listeners, and any proxy in front of it.',
   },
@@ -33,13 +36,16 @@ export const connectionRefused: Rule = {
   ],
 };
 
-/** For each server, when the latest of these connections began. */
-function latestByServer(connections: readonly Connection[]) {
+const hasServerData = ({ serverBytes }: Connection) => serverBytes > 0;
+
+/** For each server, when the last of these connections began. */
+function lastByServer(connections: readonly Connection[]) {
   return new Map(connections.map(({ server, first }) => [server, first]));
 }
 
-const lastAccepted = derived((cluster) => latestByServer(tcpConnections(cluster).filter(({ answer }) => answer === 'accepted')));
-const lastServed = derived((cluster) => latestByServer(tcpConnections(cluster).filter(({ serverBytes }) => serverBytes > 0)));
+const lastAccepted = derived((cluster) => lastByServer(tcpConnections(cluster).filter(({ answer }) => answer === 'accepted')));
+const firstServed = derived((cluster) => lastByServer(tcpConnections(cluster).filter(hasServerData).reverse()));
+const lastServed = derived((cluster) => lastByServer(tcpConnections(cluster).filter(hasServerData)));
 const workingHosts = derived((cluster) => new Set(flowsOf(cluster).map(({ origin }) => origin.client.host)));
 
 function refusedConnections(cluster: Cluster): Connection[] {
@@ -79,19 +85,29 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
   const refused = message`${words.server} refused ${words.connections} from ${words.clients}`;
   const outage = outageOf(cluster, group);
   if (outage !== undefined) return { title, text: [refused, message`the broker was down at the time`], harm: null, explainedBy: [outage] };
-  if (elapsed(last, lastAccepted(cluster).get(server) ?? null) > 0)
-    return { title, text: [refused, message`it accepted later connections, so it was probably starting`], harm: null };
+  if (elapsed(last, lastAccepted(cluster).get(server) ?? null) > 0) {
+    const hadServed = elapsed(firstServed(cluster).get(server) ?? null, first) > 0;
+    const probableCause = !hadServed && message`the broker was starting`;
+    return { title, text: [refused, message`it accepted ${hadServed ? 'earlier and ' : ''}later connections`], probableCause, harm: null };
+  }
   const hasAccepted = elapsed(first, lastAccepted(cluster).get(server) ?? null) > 0;
-  const notListening = hasAccepted ? message`it accepted other connections in that time` : message`probably nothing listens on that port`;
+  const facts = [refused, hasAccepted && message`it accepted other connections in that time`];
+  // A firewall may reject only new connections, or only some hosts.
+  const isResponding = elapsed(first, cluster.servers.of(server).lastResponse) > EARLY_MILLIS;
+  const probableCause = !hasAccepted && !isResponding && message`nothing listens on that address and port`;
   if (broker.nodeId === null && group.every(({ host }) => workingHosts(cluster).has(host)))
-    return { title, text: [refused, notListening, message`other brokers serve ${words.briefHosts}`], harm: null };
+    return { title, text: [...facts, message`other brokers serve ${words.briefHosts}`], probableCause, harm: null };
   const exits = isrExits(cluster, server, first, last);
-  if (exits.length > 0) return { title, text: [refused, message`the broker also left the ISR, so it was down`], subjects: exits };
+  if (exits.length > 0) {
+    const text = [refused, message`the broker also left the ISR`];
+    return { title, text, probableCause: probableCause && message`the broker was down`, subjects: exits };
+  }
   const compared = comparedConnections(cluster, group);
-  if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [refused, notListening, ...compared] };
+  if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [...facts, ...compared], probableCause };
   return {
     title,
-    text: [refused, message`${notListening}, although ${say.broker(broker)} advertises the address (advertised.listeners)`, ...compared],
+    text: [refused, message`${say.broker(broker)} advertises the address (advertised.listeners)`, ...compared],
+    probableCause,
     showValuesOf: ['advertised.listeners'],
   };
 }
@@ -110,9 +126,7 @@ function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpt
     text: [
       message`${words.server} closed ${words.connections} from ${words.clients} without replying to the ClientHello`,
       message`other connections to that address did use TLS`,
-      outage === undefined
-        ? message`either the broker rejects new connections, or it is down and a proxy in front of it closes them`
-        : message`the broker was down at the time`,
+      outage && message`the broker was down at the time`,
       isServedLater && message`later connections succeeded`,
       ...(isHarmless ? [] : comparedConnections(cluster, group)),
     ],

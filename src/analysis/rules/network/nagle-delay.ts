@@ -21,8 +21,8 @@ export const nagleDelay: Rule = {
         text: [
           message`${sender.full} held small writes back ${say.times(count)}, for ${average} on average`,
           message`these writes left only when a delayed ACK of ${receiver.full} arrived`,
-          message`probably the sender has Nagle's algorithm on (no TCP_NODELAY)`,
         ],
+        probableCause: message`the sender has Nagle's algorithm on (no TCP_NODELAY)`,
       };
     }),
 };

@@ -9,16 +9,20 @@ import type { Cause, SignName } from '../../inference/network/causes.ts';
 import { isUnconfirmed, longestOf, type PathFault } from '../../inference/network/path-faults.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { alternatives, fromAndTo, idleBefore, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
+import { fromAndTo, idleBefore, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
 
 export const neverAcknowledged: Rule = {
   code: 'never-acknowledged',
   docs: {
     title: 'Unacknowledged TCP data',
-    what:
-      'TCP data was not acknowledged for seconds. A slow or frozen broker is not the cause, since its kernel would still acknowledge the data. ' +
-      'The finding lists only the causes that fit the evidence. ' +
-      'The candidates are a cut path, a host that is down, an MTU black hole, an idle timeout, a full accept queue, and loss.',
+    what: 'TCP data was not acknowledged for seconds. A slow or frozen broker is not the cause, since its kernel would still acknowledge the data.',
+    causes: [
+      'The network path was cut, or the whole host was down. One capture point cannot tell these apart.',
+      'A firewall or NAT had forgotten an idle connection.',
+      'The path drops full-size segments (an MTU black hole).',
+      "The server's accept queue was full.",
+      'The network lost a segment and its retransmissions.',
+    ],
     routineWhen: 'A host or pod was removed without closing its connections.',
     action:
       'For an idle timeout, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
@@ -51,7 +55,7 @@ function outagesBehind(cluster: Cluster, { stalls, first }: PathFault): Outage[]
   return outages(cluster).filter((outage) => nodeIds.includes(outage.nodeId ?? -1) && isDuring(cluster, outage, server, first));
 }
 
-function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text' | 'doubt'> {
+function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text' | 'probableCause' | 'doubt'> {
   const { stalls, signs } = fault;
   const longest = longestOf(stalls);
   const [from, to] = fromAndTo(parties, longest.sender);
@@ -61,11 +65,17 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
       ? message`from ${from[form]} to ${to[form]}`
       : message`between ${parties.names.client[form]} and ${parties.names.server[form]}`;
   const connections = unique(stalls, ({ stream }) => stream).length;
-  const why = [evidenceSentence(cluster, fault), othersServed(cluster, fault), causeSentence(fault, parties)];
+  const probableCause = causeOf(fault, parties);
+  const why = [
+    evidenceSentence(cluster, fault, parties),
+    othersServed(cluster, fault),
+    !probableCause && message`the capture does not show why`,
+  ];
   if (stalls.every(isUnconfirmed))
     return {
       title: message`full-size segments ${way('short')} did not arrive`,
       text: [message`data ${way('full')} did not arrive on ${say.counted(connections, 'connection')}`, ...why],
+      probableCause,
       doubt: message`the capture has no later packet of that connection, so it cannot tell whether the fault lasted`,
     };
   const bound = longest.outcome !== 'recovered' ? 'at least ' : stalls.length > 1 ? 'up to ' : '';
@@ -82,11 +92,13 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
       ...why,
       hasRecovered && message`then the ${say.plural(connections, 'connection')} recovered`,
     ],
+    probableCause,
   };
 }
 
 /** A sentence about the sign that says most about the cause. */
-function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault): Message | false {
+function evidenceSentence(cluster: Cluster, fault: PathFault, parties: Parties): Message | false {
+  const { signs, causes, stalls } = fault;
   const has = (sign: SignName) => signs.includes(sign);
   const largest = (name: 'icmpMtu' | 'recoveryBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);
   if (has('icmpTooBig')) return message`a router reported a path MTU of ${largest('icmpMtu')} by ICMP, and the lost segments were larger`;
@@ -100,21 +112,31 @@ function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault
     return message`${idleBefore(cluster, stalls)}${has('onlyIdleFailed') ? ', and another connection worked' : ''}`;
   if (has('firstDataIgnored')) return message`it was the first data of a new connection, and other connections worked`;
   if (has('pathDelivered')) return message`the network dropped it, while other data on that path arrived`;
+  if (causes.includes('host-down')) return message`${receivingHosts(fault, parties)} silent in that time`;
   return has('lateRetransmission') && message`the sender's retransmission timer took most of that time`;
 }
 
-function causeSentence({ causes, stalls }: PathFault, { hosts, servers }: Parties): Message {
+/** `the server's host was`, `the client hosts were` */
+function receivingHosts({ stalls }: PathFault, { hosts, servers }: Parties): Message {
   const [receiver, count] =
     longestOf(stalls).sender === 'client' ? (['server', servers.length] as const) : (['client', hosts.length] as const);
+  return count === 1 ? message`the ${receiver}'s host was` : message`the ${receiver} hosts were`;
+}
+
+/** The most specific of the causes that a sign supports and none rules out. */
+function causeOf(fault: PathFault, parties: Parties): Message | undefined {
+  const { causes, stalls } = fault;
+  const [cause] = causes;
+  if (cause === undefined || (cause === 'cut' && causes.includes('loss'))) return undefined;
+  const unreachable = message`${receivingHosts(fault, parties)} unreachable`;
   const words: Partial<Record<Cause, Message>> = {
     'idle-timeout': message`a firewall or NAT had forgotten the ${say.plural(stalls.length, 'connection')}`,
     'accept-queue': message`the server's accept queue was full`,
     mtu: message`the path is an MTU black hole`,
-    cut: message`the network path was cut`,
-    'host-down': count === 1 ? message`the ${receiver}'s whole host was down` : message`the ${receiver} hosts were down`,
+    // One capture point can't tell a cut path from a host that is down.
+    cut: causes.includes('host-down') ? unreachable : message`the network path was cut`,
+    'host-down': unreachable,
     loss: message`the network lost single segments`,
   };
-  const named = causes.map((cause) => words[cause]).filter((each) => each !== undefined);
-  if (named.length === 0) return message`the capture does not show why`;
-  return message`${named.length === 1 ? 'probably' : 'either'} ${alternatives(named)}`;
+  return words[cause];
 }

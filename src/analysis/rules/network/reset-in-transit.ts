@@ -8,7 +8,8 @@ export const resetInTransit: Rule = {
   code: 'reset-in-transit',
   docs: {
     title: 'Reset by a firewall or NAT',
-    what: 'A firewall or proxy between client and broker reset connections. The resets have another TTL than the packets of their alleged sender.',
+    what: 'A device between client and broker reset connections. The resets have another TTL than the packets of their alleged sender.',
+    causes: ['A firewall, NAT or load balancer had forgotten an idle connection.', 'A firewall or proxy rejects this traffic.'],
     routineWhen: 'A load balancer resets idle connections on which no request is under way.',
     action:
       'If the connections were idle, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
@@ -27,13 +28,13 @@ export const resetInTransit: Rule = {
         interrupted > 0 && message`${interrupted} had data in flight when the reset came`,
       );
       return {
-        title: message`a firewall or proxy reset ${connections} of ${client.short} to ${server.short}`,
+        title: message`a device on the path reset ${connections} of ${client.short} to ${server.short}`,
         text: [
           message`a device on the path reset ${connections} of ${client.full} to ${server.full}`,
           message`the reset has TTL ${ttl}, while the ${allegedSender}'s packets have TTL ${usualTtl}`,
           circumstances.length > 0 && circumstances,
-          message`probably that device is a firewall, NAT, proxy or load balancer`,
         ],
+        probableCause: kind === 'idle-reset' && message`a firewall's idle timeout had expired`,
         harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: clientCount, millis: 0 } : null,
       };
     }),

@@ -8,7 +8,7 @@ import * as say from '../../findings/say.ts';
 import type { Cause } from '../../inference/network/causes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { alternatives, fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
+import { fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
 
 export const windowLimited: Rule = {
   code: 'window-limited',
@@ -16,8 +16,12 @@ export const windowLimited: Rule = {
     title: 'Throughput limited by a socket buffer',
     what:
       'A sender had the same few bytes in flight in each round trip, and then waited for ACKs. ' +
-      'A socket buffer or the congestion window limited its throughput. ' +
-      "Only a capture with the connection's handshake shows whether that was the receive buffer.",
+      "Only a capture with the connection's handshake shows whether the receive buffer was the limit.",
+    causes: [
+      "The receiver's socket buffer is too small.",
+      "The sender's socket buffer is too small.",
+      'The congestion window stays small.',
+    ],
     routineWhen: 'That throughput is enough.',
     action:
       'Raise the buffers to the bandwidth times the round trip. In Java clients they are send.buffer.bytes and receive.buffer.bytes. ' +
@@ -42,20 +46,16 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): OwnFiel
     text: [
       message`only ${flight} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
       say.joined(', and ', message`while so limited, each connection reached ${rate}`, produce),
-      causeSentence(fault.causes, sender),
-      !isScaleKnown && message`the capture cannot tell which, because it lacks the window scale from the handshake`,
+      isScaleKnown
+        ? windowSentence(fault.causes, sender)
+        : message`the capture cannot tell which buffer or window was the limit, because it lacks the window scale from the handshake`,
     ],
     // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
     ...(total('millis') >= fault.millis / 4 ? {} : { subjects: [] }),
   };
 }
 
-function causeSentence(causes: readonly Cause[], sender: Side): Message {
-  const words: Partial<Record<Cause, Message>> = {
-    'receive-buffer': message`the ${otherSide(sender)}'s receive buffer`,
-    'send-buffer': message`the ${sender}'s send buffer`,
-    'congestion-window': message`the congestion window`,
-  };
-  const named = alternatives(causes.flatMap((cause) => (words[cause] ? [words[cause]] : [])));
-  return causes.length === 1 ? message`the TCP receive window was full, so the limit is ${named}` : message`the limit is either ${named}`;
+function windowSentence(causes: readonly Cause[], sender: Side): Message | false {
+  if (!causes.includes('receive-buffer')) return message`the TCP receive window was not full, so the limit is at the ${sender}`;
+  return causes.length === 1 && message`the TCP receive window was full, so the limit is the ${otherSide(sender)}'s receive buffer`;
 }

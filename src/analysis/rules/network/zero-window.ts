@@ -15,6 +15,11 @@ export const zeroWindow: Rule = {
   docs: {
     title: 'TCP zero window',
     what: 'A client or broker stopped reading from its socket for seconds, so its TCP receive window closed. The network was not at fault.',
+    causes: [
+      'A consumer reads from its socket only while it polls, and processing took that long.',
+      'A broker throttled the client, and does not read from it meanwhile.',
+      'The process was frozen, for example by a long garbage collection.',
+    ],
     routineWhen: 'A consumer takes that long between polls, or a broker throttles the client.',
     action: 'Look for a long garbage collection, a paused process or slow processing on the side that stopped reading.',
   },

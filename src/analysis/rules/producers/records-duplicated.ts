@@ -10,7 +10,7 @@ export const recordsDuplicated: Rule = {
   code: 'records-duplicated',
   docs: {
     title: 'Duplicate records',
-    what: 'A producer without idempotence sent a batch again after a timeout. The log contains that batch twice, or may contain it twice.',
+    what: 'A producer without idempotence sent a batch again after a timeout. The log contains that batch twice, or may contain it twice. A batch does not count if the capture shows that one copy was lost.',
     routineWhen: 'The consumers of the topic tolerate duplicates.',
     action:
       'On brokers before 2.8 with ACLs, first grant IDEMPOTENT_WRITE on the cluster, or every send will fail. Then set acks=all and ' +
@@ -30,8 +30,9 @@ export const recordsDuplicated: Rule = {
       const origins = group.flatMap((each) => [each.original.origin, each.latest]);
       const clients = origins.map(({ client }) => client);
       const records = sumOf(group, (each) => each.records);
+      const distinct = sumOf(group, (each) => each.distinctRecords);
       const batches = sumOf(group, (each) => each.batches);
-      const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(records, 'record')} twice to ${say.topics(topics)}`;
+      const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(distinct, 'record')} ${distinct < records ? 'more than once' : 'twice'} to ${say.topics(topics)}`;
       const after = errorCode ? say.error(errorCode) : say.duration(elapsed(origin.first, retry.origin.first));
       const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
       const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);

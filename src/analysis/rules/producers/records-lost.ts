@@ -17,6 +17,11 @@ export const recordsLost: Rule = {
     what:
       'A broker acknowledged records, and later the log was truncated below them, or other records got their offsets. ' +
       'The count is a lower bound, and leaves out the records that a captured retry wrote again.',
+    causes: [
+      'The producer uses acks=1, and the leader changed before its followers had the records.',
+      'A replica that was not in the ISR became the leader in an unclean election.',
+      'All in-sync replicas crashed before they had flushed the records to disk.',
+    ],
     routineWhen: 'The producer uses acks=1 on purpose, and its data may have gaps after a leader change.',
     action:
       'Send the lost records again. Set acks=all in the producer, and min.insync.replicas=2 on a topic with three replicas. ' +
@@ -46,10 +51,10 @@ function describe(losses: NonEmpty<Loss>): Finding {
       others.length > 0
         ? message`the leader changed, and ${say.brokers(others)} continued the log without these records`
         : message`the same broker later continued the log without these records`,
-      acks === 1
-        ? message`with acks=1, a leader acknowledges records before its followers have them`
-        : message`with acks=all, this points to an unclean leader election, or to a crash of all in-sync replicas`,
+      acks === 1 && message`with acks=1, a leader acknowledges records before its followers have them`,
     ],
+    // With acks=all, every member of the ISR had the records, so a leader without them was not a member.
+    probableCause: acks !== 1 && others.length > 0 && message`the leader election was unclean`,
     action: acks === 1 ? undefined : ACTION_WITH_ACKS_ALL,
     about: { topics, brokers: [acknowledgedBy, ...others] },
     count,

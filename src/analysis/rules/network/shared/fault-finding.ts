@@ -4,7 +4,7 @@ import { elapsed, spanOf } from '../../../../origin/instants.ts';
 import type { Client } from '../../../../origin/origin.ts';
 import type { Server } from '../../../../origin/server.ts';
 import type { Side } from '../../../../pipeline/tcp/connection-facts.ts';
-import type { Stall } from '../../../entities/connections.ts';
+import { type Connection, connectionsOf, type Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { atServers, type Finding, type OwnFields } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -32,13 +32,24 @@ export interface Parties {
   readonly clientCount: number;
 }
 
-function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault): Parties {
+function partiesOf(cluster: Cluster, fault: PathFault): Parties {
+  const { kind, stalls, paths } = fault;
   const hosts = unique(paths, ({ host }) => host);
   const servers = unique(paths, ({ server }) => server);
   // A cut path blocks all its clients, including those whose connections show no stall.
-  const clients = stalls.length === 0 || kind === 'cut' ? [...new Set(paths.flatMap((path) => path.clients))] : clientsOf(cluster, stalls);
+  const connected = stalls.length === 0 || kind === 'cut' ? paths.flatMap((path) => clientsDuring(cluster, path, fault)) : [];
+  const clients = [...new Set([...connected, ...clientsOf(cluster, stalls)])];
   const names = { client: clientNames(clients, hosts), server: serverNames(cluster, servers) };
   return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
+}
+
+/** The clients of a path, except those whose connections on it were all opened after the fault or closed before it. */
+function clientsDuring(cluster: Cluster, { clients, server }: Path, { first, millis }: PathFault): Client[] {
+  const isOutside = (each: Connection) => (each.attempts > 0 && elapsed(first, each.first) > millis) || elapsed(each.ended, first) > 0;
+  return clients.filter((client) => {
+    const own = connectionsOf(cluster, client).filter((each) => each.server.address === server.address);
+    return own.length === 0 || !own.every(isOutside);
+  });
 }
 
 /** `clients "a" and "b" on 10.0.0.9`, or `host 10.0.0.9`. The path of a client behind a proxy begins at the proxy. */
@@ -102,11 +113,6 @@ function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, serve
 function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[]): Evidence {
   const hosts = unique([...stalls, ...episodes.flatMap(({ examples }) => examples)], ({ host }) => host);
   return { view: 'trace', host: hosts.length === 1 ? hosts[0] : undefined, server: servers.length === 1 ? servers[0] : undefined };
-}
-
-/** `a or b`, `a, b, or c` */
-export function alternatives(items: readonly Message[]): Message {
-  return say.joined(items.length > 2 ? ', or ' : ' or ', items.length > 1 && say.joined(', ', ...items.slice(0, -1)), items.at(-1));
 }
 
 /** `Produce took up to 640 ms`, if a Produce request during the fault took at least `minMillis`; otherwise null. */

@@ -1,0 +1,26 @@
+import { indexed } from '../../../base/collections.ts';
+import { isAfter } from '../../../origin/instants.ts';
+import type { Operation } from '../../entities/operations.ts';
+import { historiesOf } from '../../entities/replicas.ts';
+import { logsOf, type Partition } from '../../entities/topics.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+
+const writtenByTopic = derived((cluster) => {
+  const written = [...logsOf(cluster).values()].flatMap(({ partition, recordsProduced }) => (recordsProduced ? partition : []));
+  return indexed(written, ({ topic }) => topic);
+});
+
+/** The partitions that an operation added, and to which a producer has written. */
+export function addedPartitionsInUse(cluster: Cluster, operation: Operation): Partition[] {
+  if (operation.kind !== 'partitions-added') return [];
+  const { topic, count, origin } = operation;
+  const wasListed = (partition: Partition) => {
+    const since = historiesOf(cluster, partition).at(-1)?.states[0]?.since;
+    return since !== undefined && isAfter(origin.first, since);
+  };
+  // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
+  const isOldCountKnown = wasListed(topic.partition(0));
+  return (writtenByTopic(cluster).get(topic) ?? []).filter(
+    (partition) => partition.index === count - 1 || (partition.index < count && isOldCountKnown && !wasListed(partition)),
+  );
+}
