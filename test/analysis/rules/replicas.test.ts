@@ -127,3 +127,25 @@ test('a cut path does not stall a client that connects after it', async (t) => {
 test('NOT_LEADER_OR_FOLLOWER is routine if a retry merges two refused batches', async (t) => {
   t.deepEqual(await textsOf('records-refused', recording('retry-merges-two-batches')), []);
 });
+
+test('a freeze just after an election and a reassignment has its own effects, and not theirs', async (t) => {
+  const findings = await findingsIn(recording('frozen-after-a-reassignment'));
+  const freeze = findings.find(({ code }) => code === 'broker-unresponsive');
+  const effects = findings.filter(({ code, causedBy }) => causedBy === freeze?.id && /isr|leader/.test(code));
+  t.like(effects, [
+    { title: '4 partitions were under-replicated while broker 1 was out of sync' },
+    { text: 'The leadership of partition 0 of topic "orders878400629" moved from broker 1 to broker 3.' },
+  ]);
+});
+
+test('a stop ends when the broker fetches again, and its time out of sync when it leads', async (t) => {
+  const findings = await findingsIn(recording('restarted-follower-leads'));
+  const endOf = (title: RegExp) => findings.find((each) => title.test(each.title ?? ''))?.lastTime?.slice(11, 21);
+  t.deepEqual([endOf(/^Broker 3 handed over/), endOf(/broker 3 was out of sync/)], ['06:55:52.6', '06:56:01.8']);
+  t.truthy(endOf(/^At least 3 partitions got a new leader/));
+});
+
+test('a replica that does not return is out of sync until its last listing', async (t) => {
+  const [finding] = await findingsIn([connectionFrom('ui', [listing(0, lacksThree), listing(30, lacksThree)])]);
+  t.is(Date.parse(finding?.lastTime ?? '') - Date.parse(finding?.firstTime ?? ''), 30_000);
+});

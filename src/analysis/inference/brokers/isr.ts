@@ -1,6 +1,6 @@
-import { interned, maxOf } from '../../../base/collections.ts';
+import { countWhile, interned, maxOf } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed } from '../../../origin/instants.ts';
+import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { Client, Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
@@ -24,13 +24,21 @@ export interface OutOfSyncPeriod {
   readonly before: ListedState | null;
   /** The partition had a leader in this time. Without one it is offline, not under-replicated (`Partition.isUnderReplicated`). */
   hadLeader: boolean;
+  /** The last listing without the replica in the ISR. */
+  lastSeen: PacketPosition;
   back: PacketPosition | null;
 }
 
 export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
-  Array.from(partitionHistories(cluster), ({ partition, states }) => {
+  Array.from(partitionHistories(cluster), ({ partition, states, leaders }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
-    return [...nodeIds].flatMap((nodeId) => periodsOf(cluster, nodeId, partition, states));
+    const periods = [...nodeIds].flatMap((nodeId) => periodsOf(cluster, nodeId, partition, states));
+    for (const period of periods) {
+      // A leader is always in the ISR, and may be seen at work before the next listing.
+      const next = leaders[countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen))];
+      if (next?.leader === period.nodeId && (period.back === null || isAfter(period.back, next.since))) period.back = next.since;
+    }
+    return periods;
   }).flat(),
 );
 
@@ -49,9 +57,10 @@ function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, state
       before === null ? !isNew(cluster, nodeId, partition, states) : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)
     ) {
       const broker = brokerWithId(cluster, nodeId, state.server);
-      periods.push({ nodeId, broker, partition, state, before, hadLeader: state.leader >= 0, back: null });
+      periods.push({ nodeId, broker, partition, state, before, hadLeader: state.leader >= 0, lastSeen: state.seen, back: null });
     } else if (latest?.back === null) {
       latest.hadLeader ||= state.leader >= 0;
+      latest.lastSeen = state.seen;
     }
   }
   return periods;

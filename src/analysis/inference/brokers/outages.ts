@@ -78,14 +78,20 @@ export const outages = derived((cluster): Outage[] => {
   const ofListeners = byTime(all);
   for (const outage of all) outage.nodeId ??= inferNodeId(cluster, outage, ofListeners);
   addShutdowns(all, cluster);
-  // A restarted broker fetches as a follower long before it leads a partition and clients connect to it, so a Fetch also shows that it is
-  // back.
-  for (const outage of all.filter(({ stops }) => stops.length > 0))
-    outage.back ??= silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
+  for (const outage of all.filter(({ stops }) => stops.length > 0)) outage.back = firstSignOfReturn(cluster, outage);
   const withFollowers = inOrder([...all, ...silentFollowers(cluster, byTime(all))]);
   for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back ??= returnToIsr(cluster, outage);
   return withFollowers;
 });
+
+/** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
+function firstSignOfReturn(cluster: Cluster, outage: Outage): PacketPosition | null {
+  const { back, stops } = outage;
+  const fetch = silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
+  if (back === null || fetch === null) return back ?? fetch;
+  const isAfterFailures = stops.every(({ at, failed }) => isAfter(fetch, at) && failed.every(({ last }) => isAfter(fetch, last)));
+  return isAfterFailures && isAfter(back, fetch) ? fetch : back;
+}
 
 /** When a broker that had stopped was first seen in an ISR again. */
 function returnToIsr(cluster: Cluster, { nodeId, seenAt, first, stops }: Outage): PacketPosition | null {

@@ -42,7 +42,7 @@ export function availabilitySection(facts: PageFacts, broker: Broker): Section {
       open === 0
         ? plain('it was back in all of them afterwards')
         : message`for ${say.number(open)} of them, no later response showed it back`;
-    const span = spanOf(periods.map(({ state, back }) => ({ first: state.since, last: back ?? state.since })));
+    const span = spanOf(periods.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen })));
     events.push({ ...span, weight: 2, text: () => [message`it was out of the ISR of ${partitions}`, outcome] });
   }
   return events.length === 0 ? { title: 'Availability' } : eventSection(facts, 'Availability', events);

@@ -29,17 +29,17 @@ export const isrShrunk: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {
     const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
-    const unplanned = outOfSyncPeriods(cluster).filter(
-      (period) =>
-        period.hadLeader && !reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
-    );
-    const causeOf = ({ nodeId, broker, state }: OutOfSyncPeriod) => outageBehind(cluster, nodeId, state) ?? broker;
+    const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(cluster, nodeId, state);
+    const isPlanned = (period: OutOfSyncPeriod) =>
+      !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first));
+    const unplanned = outOfSyncPeriods(cluster).filter((period) => period.hadLeader && !isPlanned(period));
+    const causeOf = (period: OutOfSyncPeriod) => outageOf(period) ?? period.broker;
     for (const [cause, group] of indexed(unplanned, causeOf)) {
       const states = group.map(({ state }) => state);
       yield {
         ...describe(group[0].broker, group),
         count: group.length,
-        ...spanOf(group.map(({ state, back }) => ({ first: state.since, last: back ?? state.since }))),
+        ...spanOf(group.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen }))),
         ...aboutResource(group[0].partition.topic),
         evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
         subjects: states,

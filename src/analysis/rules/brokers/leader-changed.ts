@@ -1,11 +1,12 @@
 import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
+import { hasUnknownFormerLeaders, type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -30,16 +31,20 @@ export const leaderChanged: Rule = {
     const planned = indexed(adminOperations(cluster), (each) =>
       each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
     );
-    const causeOf = ({ partition, from, to }: LeaderMove) =>
-      outageBehind(cluster, from.leader, to) ??
-      planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first ??
-      outageBehind(cluster, to.leader, to);
+    const causeOf = ({ partition, from, to }: LeaderMove) => {
+      const outage = outageBehind(cluster, from.leader, to);
+      const request = planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first;
+      const isBeforeOutage = outage && request && isAfter(outage.first, to.since) && elapsed(request, to.since) < PROPAGATION_MILLIS;
+      return (isBeforeOutage ? request : outage) ?? request ?? outageBehind(cluster, to.leader, to);
+    };
     for (const [cause, all] of indexed(leaderMoves(cluster), causeOf)) {
-      const away = cause !== undefined && 'nodeId' in cause ? cause.nodeId : null;
-      for (const group of grouped(all, ({ to, oldLeader }) => [to.leader < 0, to.leader === away, oldLeader.clusterId])) {
+      const outage = cause !== undefined && 'nodeId' in cause ? cause : null;
+      for (const group of grouped(all, ({ to, oldLeader }) => [to.leader < 0, to.leader === outage?.nodeId, oldLeader.clusterId])) {
         const shownBy = group.flatMap(({ to }) => to.sign?.first.apiKey ?? []);
+        const [{ from, oldLeader }] = group;
+        const mayBeMore = outage?.nodeId === from.leader && hasUnknownFormerLeaders(cluster, oldLeader, outage.first);
         yield {
-          ...describe(cluster, group),
+          ...describe(cluster, group, mayBeMore),
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
           ...aboutResource(group[0].partition.topic),
@@ -67,7 +72,7 @@ export const leaderChanged: Rule = {
 };
 
 /** Either all of `moves` end with a leader, or none does. */
-function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
+function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>, mayBeMore: boolean): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
   const partitions = unique(moves, ({ partition }) => partition);
   const topics = unique(partitions, ({ topic }) => topic);
   const oldLeaders = unique(moves, ({ oldLeader }) => oldLeader);
@@ -75,8 +80,11 @@ function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 
   const newLeaders = unique(moves, ({ newLeader }) => newLeader).filter((broker) => broker !== null);
   if (newLeaders.length > 0) {
     return {
-      title: message`${which} got a new leader`,
-      text: [message`the leadership of ${which} moved from ${say.brokers(oldLeaders)} to ${say.brokers(newLeaders)}`],
+      title: message`${mayBeMore ? message`at least ${say.counted(partitions.length, 'partition')}` : which} got a new leader`,
+      text: [
+        message`the leadership of ${which} moved from ${say.brokers(oldLeaders)} to ${say.brokers(newLeaders)}`,
+        mayBeMore && message`the capture doesn't show who had led some other partitions with a replica on ${say.brokers(oldLeaders)}`,
+      ],
       about: { brokers: [...oldLeaders, ...newLeaders], topics },
     };
   }
