@@ -67,6 +67,11 @@ export function isAdvertised({ brokers }: Cluster, server: Server): boolean {
   return brokers.of(server).nodeId !== null;
 }
 
+/** Whether a broker advertises this server's port. It may then advertise the server under a name that the capture doesn't resolve. */
+export function isAdvertisedPort({ brokers }: Cluster, { port }: Server): boolean {
+  return [...brokers.ports()].includes(port);
+}
+
 /** How many brokers were advertised. */
 export const brokerCount = derived(({ brokers }) => brokers.count);
 

@@ -34,9 +34,10 @@ export interface Unanswered {
   readonly answeredAt: PacketPosition | null;
   /**
    * `missing`: the connection was captured from its start, didn't use SASL, and got no response to a request that needs a login. `expired`:
-   * the SASL session's lifetime had run out.
+   * the SASL session's lifetime had run out. `lifetime-unknown`: the client logged in without SaslAuthenticate version 1 or later, so
+   * the broker could not tell it the lifetime.
    */
-  readonly login: 'missing' | 'expired' | null;
+  readonly login: 'missing' | 'expired' | 'lifetime-unknown' | null;
   /** The server doesn't list this API version, or, if its ApiVersions wasn't captured, the version is newer than any that we know. */
   readonly isUnsupported: boolean;
   /** ApiVersions was refused on the connection, and not sent again. */

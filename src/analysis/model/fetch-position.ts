@@ -73,7 +73,9 @@ export class FetchPosition {
   /** The latest fetch offset, and the offset after the latest batch that was returned. */
   offset = -1;
   deliveredTo = -1;
-  /** The maximum of `deliveredTo`, and how many offsets between `firstOffset` and that maximum were delivered more than once. */
+  /** The first offset that was delivered. Unlike `firstOffset`, it is also known if the fetch session began before the capture. */
+  deliveredFrom = -1;
+  /** The maximum of `deliveredTo`, and how many offsets between `deliveredFrom` and that maximum were delivered more than once. */
   furthest = -1;
   offsetsAgain = 0;
   /** The first Fetch, or the latest one that skipped offsets, as happens when the partition is reassigned back from another consumer. */
@@ -149,7 +151,8 @@ export class FetchPosition {
     }
     if (this.deliveredTo >= 0 && this.offset > this.deliveredTo) this.since = last;
     else this.longestPauseMillis = Math.max(this.longestPauseMillis, elapsed(this.behind?.seen ?? last, last) | 0);
-    this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.firstOffset));
+    if (this.deliveredFrom < 0) this.deliveredFrom = offset;
+    this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.deliveredFrom));
     this.furthest = Math.max(this.furthest, batches.nextOffset);
     if (batches.nextOffset >= highWatermark) this.catchUps++;
     this.deliveredTo = batches.nextOffset;

@@ -134,6 +134,7 @@ function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: C
   const { login, answeredAt, isUnnegotiated, unanswered: before } = session;
   const isExpired = login !== null && elapsed(login.at, first) >= login.lifetimeMillis;
   const isMissing = session.hasNoLogin && !session.isServed && !preLoginApis.has(apiKey);
+  const isLifetimeUnknown = session.usesSasl && session.isServed && !session.knowsLifetime && !session.hasGap;
   session.unanswered = {
     origin,
     apiVersion,
@@ -145,7 +146,7 @@ function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: C
     isSentWhole: call.last !== null,
     allowedWait: allowedWaitOf(apiKey, null),
     behind: before?.behind ?? before,
-    login: isExpired ? 'expired' : isMissing ? 'missing' : null,
+    login: isExpired ? 'expired' : isMissing ? 'missing' : isLifetimeUnknown ? 'lifetime-unknown' : null,
   };
   cluster.connections.unanswered.push(session.unanswered);
 }

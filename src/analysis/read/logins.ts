@@ -15,6 +15,7 @@ export const logins: Reader = {
     const lifetimeMillis = response?.sessionLifetimeMs ?? 0;
     if (response?.errorCode === 0) session.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
     session.usesSasl = true;
+    session.knowsLifetime ||= response?.sessionLifetimeMs !== undefined;
   },
 };
 

@@ -49,6 +49,8 @@ export class Session {
   readonly profiled = new Map<Client, ProfiledConnection>();
   #lastProfiled: ProfiledConnection | undefined;
   usesSasl = false;
+  /** A SaslAuthenticate response had the field for the session's lifetime, which exists since version 1. */
+  knowsLifetime = false;
   /** When the broker accepted the latest login, and how long it lasts (KIP-368); null if it doesn't expire. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;
   /** The nonce in the broker's latest SASL token, and whether the client's latest token had another one. */

@@ -46,7 +46,8 @@ export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, ce
     ? cells.commandUnlessRedacted(['trace', ...choice], 'Step by step: ')
     : [];
   const rest = restText(sample.clients - blocks.length, Math.max(0, sample.unusualClients - blocks.length), blocks.length > 0);
-  const footers = [cells.command(['summary', '--rows', 'profile'], `${rest}: `), trace].map((cell) => printer.text(cell));
+  const page = cells.exactCommand(['describe', '--client-id', 'ID'], `${rest}A client's page: `);
+  const footers = [page, trace].map((cell) => printer.text(cell));
   const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
   return heading + blocks.join('') + footers.join('');
 }
@@ -93,9 +94,9 @@ function headingOf(title: string, cells: Cells): string {
   return cells.isFiltered ? `${title} (over the whole capture)` : title;
 }
 
+/** Counts the clients that aren't shown. It gives no verdict on them: a client can have a problem without any unusual trait. */
 function restText(clients: number, unusual: number, isMore: boolean): string {
-  if (clients === 0) return 'Whole profiles';
+  if (clients === 0) return '';
   const count = `${countText(clients)} ${isMore ? 'more ' : ''}${plural(clients, 'client')}`;
-  if (unusual === 0) return `${count} with nothing unusual`;
-  return unusual === clients ? count : `${count}, ${countText(unusual)} of them unusual`;
+  return unusual === 0 || unusual === clients ? `${count}. ` : `${count}, ${countText(unusual)} of them unusual. `;
 }

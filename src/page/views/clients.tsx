@@ -16,12 +16,13 @@ export function Clients() {
       <ClientList clients={shown} />
       {folded.length > 0 && (
         <details>
-          <summary>
-            {shown.length > 0 ? many(folded.length, 'more client') : `${many(folded.length, 'client')} with nothing unusual`}
-          </summary>
+          <summary>{many(folded.length, shown.length > 0 ? 'more client' : 'client')}</summary>
           <ClientList clients={folded} />
         </details>
       )}
+      <p class="soft">
+        For everything about one client, run <code>kafka-dissect describe --client-id ID CAPTURE</code>.
+      </p>
     </section>
   );
 }

@@ -67,6 +67,20 @@ const largeStart: Raw = {
     produce(2, { 'orders-0': { records: [Buffer.alloc(2 << 20)] } }).request,
   ).subarray(0, 5000),
 };
+const closedAtLargeWrite = (at: number): ScriptedConnection => ({
+  ...closedAfter(read(at), unanswered(produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes: 40_000 })] } }))),
+  client: `10.0.0.9:${43_000 + at}`,
+});
+/** Version 0 of SaslAuthenticate has no session lifetime. */
+const closedAfterOldLogin = (at: number, seconds: number): ScriptedConnection => ({
+  ...closedAfter(
+    saslHandshake(at, 'PLAIN'),
+    { ...saslAuthenticate(at + 0.1, '\0ann\0pass'), version: 0 },
+    read(at + seconds - 1),
+    unanswered(read(at + seconds)),
+  ),
+  client: `10.0.0.9:${43_000 + at}`,
+});
 const brokers = (...ids: number[]) =>
   connectionFrom(
     'ui',
@@ -110,7 +124,8 @@ export const connectionScenes: readonly Scene[] = [
     code: 'server-silent',
     about: 'SYNs without a reply, unlike one still on its way',
     trigger: [served, attempt('10.0.0.2:9092', 'ignored', 3)],
-    script: /^problem: Host 10.0.0.9 got no reply when connecting to broker 2 \| .* 4 SYNs .*10.0.0.2:9092.* Broker 2 advertises/,
+    script:
+      /^problem: Host 10.0.0.9 got no reply when connecting to broker 2 \| .* 4 SYNs .*10.0.0.2:9092.* Broker 2 advertises that address \(advertised.listeners\)\.$/,
     nearMiss: [served, attempt('10.0.0.2:9092', 'ignored')],
   },
   {
@@ -269,6 +284,20 @@ export const connectionScenes: readonly Scene[] = [
     nearMiss: [closedAfter(proxied, hello)],
   },
   {
+    code: 'proxy-header',
+    about: 'no probable cause if the server accepts the header on other connections',
+    trigger: [closedAfter(proxied, unanswered(hello)), { script: [proxied, hello], client: '10.0.0.9:39000' }],
+    script: /closed it without a reply\.$/,
+    nearMiss: [served],
+  },
+  {
+    code: 'not-a-broker',
+    about: 'a web server at an advertised address',
+    trigger: [served, { script: [unanswered(hello), text(1.1, 'server', 'HTTP/1.1 400 Bad Request\r\n\r\n')], server: '10.0.0.2:9092' }],
+    script: /Broker 2 advertises that address \(advertised.listeners\)\.$/,
+    nearMiss: [served],
+  },
+  {
     code: 'not-a-broker',
     about: 'a web server',
     trigger: [{ script: [unanswered(hello), text(1.1, 'server', 'HTTP/1.1 400 Bad Request\r\n\r\n')] }],
@@ -309,15 +338,59 @@ export const connectionScenes: readonly Scene[] = [
     code: 'closed-unanswered',
     about: 'after an idle time',
     trigger: [closedAfter(read(1), unanswered(read(121)))],
-    script: /had been idle for 120 s, which probably exceeded an idle timeout/,
+    script: /had been idle for 120 s\. Probably an idle timeout had expired\.$/,
     nearMiss: [closedAfter(read(1), read(121))],
   },
   {
     code: 'closed-unanswered',
     about: 'at the first request',
     trigger: [closedAfter(unanswered(hello))],
-    script: /the listener uses TLS, or it belongs to another service/,
+    script: /The capture has no Kafka response from that address\.$/,
     nearMiss: [closedAfter(hello)],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'at the first request, on a listener that others use with TLS',
+    trigger: [tlsTo('b1.example', 0, true), closedAfter(unanswered(hello))],
+    script: /Probably the listener requires TLS, which other connections to it use\.$/,
+    nearMiss: [tlsTo('b1.example', 0, true)],
+  },
+  {
+    code: 'closed-unanswered',
+    about: "at the first request, on ZooKeeper's port",
+    trigger: [{ ...closedAfter(unanswered(hello)), server: '10.0.0.1:2181' }],
+    script: /Probably the server is ZooKeeper/,
+    nearMiss: [{ script: [unanswered(hello)], server: '10.0.0.1:2181' }],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'one large request has no probable cause',
+    trigger: [closedAtLargeWrite(1)],
+    script: /closed 1 connection instead of responding\.$/,
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'at a large request on one connection after another',
+    trigger: [closedAtLargeWrite(1), closedAtLargeWrite(10)],
+    script: /Probably the request of 39\.\d KiB is too large for the broker/,
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'SASL sessions of different ages have not expired',
+    trigger: [closedAfterOldLogin(1, 5), closedAfterOldLogin(10, 30)],
+    script: /closed 2 connections instead of responding\.$/,
+    also: ['secrets-readable'],
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'SASL sessions of the same age',
+    trigger: [closedAfterOldLogin(1, 5), closedAfterOldLogin(10, 5)],
+    script: /Probably the SASL sessions had expired \(connections.max.reauth.ms\)\.$/,
+    also: ['secrets-readable'],
+    nearMiss: [served],
   },
   {
     code: 'closed-unanswered',
@@ -400,7 +473,7 @@ export const connectionScenes: readonly Scene[] = [
     code: 'clusters-mixed',
     about: 'two cluster ids',
     trigger: [clusters('red'), { ...clusters('blue'), server: '10.0.0.2:9092' }],
-    script: /^notice: Client "ui" got metadata from 2 clusters \| Client "ui" on 10.0.0.9 /,
+    script: /^notice: Client "ui" got metadata from 2 clusters \| Client "ui" on 10.0.0.9 .* and "blue" \(10.0.0.2:9092\)\.$/,
     nearMiss: [clusters('red'), { ...clusters('red'), server: '10.0.0.2:9092' }],
   },
   {
@@ -428,7 +501,15 @@ export const connectionScenes: readonly Scene[] = [
     code: 'health-checks',
     about: 'three empty connections',
     trigger: probes(3),
-    script: /^notice: Host 10.0.0.9 opened 3 empty connections .* probably health checks/,
+    script: /^notice: Host 10.0.0.9 opened 3 empty connections .* Probably these are health checks/,
+    also: ['capture-incomplete'],
+    nearMiss: probes(2),
+  },
+  {
+    code: 'health-checks',
+    about: 'a burst of empty connections is not called health checks',
+    trigger: probes(3).map((probe, index) => ({ ...probe, closedAt: 1 + index / 100 })),
+    script: /closed them without a request\.$/,
     also: ['capture-incomplete'],
     nearMiss: probes(2),
   },

@@ -258,7 +258,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'tls-refused',
     about: 'an encrypted alert in place of Finished',
     trigger: each(3, tlsTalk('client', [200, 200, 24])),
-    script: /^problem: Host 10.0.0.9 aborted 3 TLS handshakes with server 10.0.0.1:9092 .* certificate.* inferred/,
+    script: /^problem: Host 10.0.0.9 aborted 3 TLS handshakes with server 10.0.0.1:9092 .* size of an alert\. Probably .* certificate\.$/,
     also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('client', [200, 200, 58])),
   },

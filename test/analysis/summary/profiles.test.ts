@@ -226,6 +226,11 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
     /30 records .*, 10 of them read before; never committed.*Started twice/,
   ],
   'a consumer that seeks back': [[app(1, read(1, 0), read(2, 10), read(3, 0))], ['read-again'], /30 records .*, 10 of them read before/],
+  'a consumer that seeks back in a fetch session from before the capture': [
+    [app(1, fetch(1, {}, { 'orders-1': { records: [batch(10, { offset: 50 })] } }), read(2, 0), read(3, 0), read(4, 0))],
+    ['read-again'],
+    /40 records .*, 20 of them read before/,
+  ],
   'a consumer that goes on after a restart': [
     [closed(app(1, brokers(0), read(1, 0))), app(2, brokers(5), read(6, 10))],
     ['restarted'],
@@ -487,7 +492,7 @@ test('without a problem, summary shows the unusual clients of 5,000 on one scree
     screen,
     /No known fault found .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
   );
-  t.regex(screen, /4,99\d more clients, 99\d of them unusual: kafka-dissect summary/);
+  t.regex(screen, /4,99\d more clients, 99\d of them unusual\. A client's page: kafka-dissect[\s\\]+describe --client-id ID/);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
 });
@@ -502,7 +507,7 @@ test('summary shows steady clients only where there are few', async (t) => {
     return (await runCli(['summary', '-f', 'table', path])).stdout;
   };
   t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms until the next one/);
-  t.regex(await screenOf(4), /No known fault found .*\n\n4 clients with nothing unusual: /s);
+  t.regex(await screenOf(4), /No known fault found .*\n\n4 clients\. A client's page: kafka-dissect describe --client-id ID /s);
 });
 
 test('the verdict does not take the largest topics and groups for all of them', async (t) => {

@@ -19,7 +19,7 @@ const cases: readonly (readonly [about: string, connection: ScriptedConnection, 
   [
     'lists no client that only closed its connection',
     connectionFrom('app', [write(1)], { closedBy: 'client' }),
-    /\n4 clients with nothing unusual/,
+    /\n4 clients\. A client's page/,
   ],
   [
     'lists a client whose connection the broker closed',
@@ -29,7 +29,7 @@ const cases: readonly (readonly [about: string, connection: ScriptedConnection, 
   [
     'lists no client for a routine coordinator error',
     connectionFrom('app', [coordinator(1, 15), coordinator(2, 0), write(3)]),
-    /\n4 clients with nothing unusual/,
+    /\n4 clients\. A client's page/,
   ],
 ];
 

@@ -1,7 +1,8 @@
 import { indexed } from '../../../base/collections.ts';
+import type { Server } from '../../../origin/server.ts';
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
-import { derived } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { shortConnections } from './short-connections.ts';
 
@@ -15,6 +16,10 @@ const tlsAddresses = derived(({ connections }) => {
   return new Set(encrypted.map(({ server }) => server));
 });
 
+export function usesTls(cluster: Cluster, { address }: Server): boolean {
+  return tlsAddresses(cluster).has(address);
+}
+
 /**
  * The connections that a server closed after the ClientHello without a reply, unless an outage or a connection limit explains that.
  * `atTlsListeners` went to an address that uses TLS on other connections. `others` may have gone to plaintext listeners.
@@ -25,6 +30,6 @@ export const unansweredHellos = derived((cluster) => {
   const closed = tcpConnections(cluster)
     .filter((each) => serverClosedAfter(isTls, each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each))
     .filter((each) => isPlaintext(each) || !limited.has(each.server));
-  const usesTls = indexed(closed, (each) => !isPlaintext(each) && tlsAddresses(cluster).has(each.server.address));
-  return { atTlsListeners: usesTls.get(true) ?? [], others: usesTls.get(false) ?? [] };
+  const byTls = indexed(closed, (each) => !isPlaintext(each) && usesTls(cluster, each.server));
+  return { atTlsListeners: byTls.get(true) ?? [], others: byTls.get(false) ?? [] };
 });

@@ -127,15 +127,14 @@ function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly M
  * since compaction and transaction markers leave offsets without records.
  */
 function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): number {
-  const given = positions.filter(({ furthest }) => furthest >= 0);
-  if (given.some(({ firstOffset, furthest }) => firstOffset < 0 || furthest < firstOffset)) return 0;
+  const given = positions.filter(({ deliveredFrom }) => deliveredFrom >= 0);
   let different = 0;
   let overlap = sumOf(given, ({ offsetsAgain }) => offsetsAgain);
   for (const ranges of indexed(given, ({ partition }) => partition).values()) {
     let end = 0;
-    for (const { firstOffset, furthest } of ranges.sort((one, other) => one.firstOffset - other.firstOffset)) {
-      overlap += Math.max(0, Math.min(end, furthest) - firstOffset);
-      different += Math.max(0, furthest - Math.max(end, firstOffset));
+    for (const { deliveredFrom, furthest } of ranges.sort((one, other) => one.deliveredFrom - other.deliveredFrom)) {
+      overlap += Math.max(0, Math.min(end, furthest) - deliveredFrom);
+      different += Math.max(0, furthest - Math.max(end, deliveredFrom));
       end = Math.max(end, furthest);
     }
   }

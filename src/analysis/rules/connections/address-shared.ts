@@ -20,6 +20,10 @@ export const addressShared: Rule = {
   docs: {
     title: 'Shared broker address',
     what: 'Several brokers or clusters are behind one address, so a request for one of them may reach another.',
+    causes: [
+      'A load balancer or a Kubernetes service forwards the address to several brokers.',
+      'Several brokers have the same advertised.listeners.',
+    ],
     routineWhen: 'The address is a load balancer that is used only in bootstrap.servers.',
     action:
       'First make each broker reachable at an address of its own, which its certificate covers. Then put that address into ' +
@@ -39,20 +43,20 @@ export const addressShared: Rule = {
 function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonly Broker[], origin: Origin): Finding {
   const { server } = origin;
   const misdirected = cluster.errors.all().filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
-  const count = sumOf(misdirected, (each) => each.count);
+  const count = sumOf(misdirected, ({ firstInResponses }) => firstInResponses);
   const errors = unique(misdirected, ({ code }) => code);
   return {
     title: message`${say.brokers(brokers)} advertise the same address`,
     text: [
       message`${say.brokers(brokers)} all advertise ${say.endpoint(address)}, but each broker needs an address of its own`,
-      count > 0 && message`as a result, ${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
+      count > 0 && message`${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
     ],
     about: { brokers, servers: [server, serverAt(cluster, address)], errors },
     count: brokers.length,
     ...spanOf([origin, ...misdirected]),
     server,
     evidence: { view: 'lines', apis: [METADATA], server },
-    harm: count === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.origin, each.latest])),
+    harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.origin, each.latest])),
     subjects: misdirected,
   };
 }
@@ -62,11 +66,8 @@ function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'clus
   const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
   return {
     title: message`address ${say.server(server)} leads to ${say.counted(ids.length, kind)} in turn`,
-    text: [
-      message`${names} responded in turn at ${say.server(server)}`,
-      message`probably the address is a load balancer`,
-      message`a request for one ${kind} may reach another`,
-    ],
+    text: [message`${names} responded in turn at ${say.server(server)}`, message`a request for one ${kind} may reach another`],
+    probableCause: message`the address is a load balancer`,
     about: { brokers, servers: [server] },
     count: ids.length,
     ...spanOf(ids.map(({ origin }) => origin.last)),

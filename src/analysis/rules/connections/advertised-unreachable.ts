@@ -24,7 +24,12 @@ export const advertisedUnreachable: Rule = {
   code: 'advertised-unreachable',
   docs: {
     title: 'Unreachable advertised listener',
-    what: "Brokers advertise an address that their clients cannot use, such as localhost, a container's name or a wrong port.",
+    what: 'A client got metadata from its bootstrap server, but did not reach the brokers at the addresses in it.',
+    causes: [
+      "The brokers advertise localhost, or a name that resolves only inside their own network, such as a container's name.",
+      'The advertised port is not the one that is published or forwarded.',
+      'A firewall blocks the advertised address.',
+    ],
     routineWhen: 'The client only wanted metadata, or its other connections are not in the capture.',
     action:
       'If brokers or other clients rely on the advertised address, add a listener for these clients. Otherwise set ' +
@@ -85,18 +90,18 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
   const clients = group.map((each) => each.origin.client);
   const hosts = unique(clients, ({ host }) => host);
   const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
-  const cause = hasOtherPort(group[0])
-    ? message`probably the advertised port is wrong, since the server responded on another one`
-    : advertised.every(({ isLoopback }) => isLoopback)
-      ? message`on ${say.hosts(hosts)}, a loopback address leads to the client's own host`
-      : message`probably ${say.hosts(hosts)} cannot resolve or reach the advertised ${say.plural(advertised.length, 'name')}`;
+  const isPortWrong = hasOtherPort(group[0]);
+  const isLoopback = !isPortWrong && advertised.every((each) => each.isLoopback);
   return {
     title: message`${clientsInBrief(clients)} did not get from the bootstrap server to the advertised brokers`,
     text: [
       message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
       message`${say.clients(clients)} got this metadata, but sent only bootstrap requests in the capture`,
-      cause,
+      isLoopback && message`on ${say.hosts(hosts)}, a loopback address leads to the client's own host`,
     ],
+    probableCause: isPortWrong
+      ? message`the advertised port is wrong, since the server responded on another one`
+      : !isLoopback && message`${say.hosts(hosts)} cannot reach the brokers by the advertised ${say.plural(advertised.length, 'name')}`,
     about: { servers: [origin.server, ...advertised.map(({ address }) => serverAt(cluster, address))], clients, hosts },
     showValuesOf,
     count: group.length,

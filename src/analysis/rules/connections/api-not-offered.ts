@@ -8,7 +8,8 @@ export const apiNotOffered: Rule = {
   code: 'api-not-offered',
   docs: {
     title: 'Config APIs not supported',
-    what: 'A broker has no DescribeConfigs API. Either it is older than Kafka 0.11, or it implements only a part of the protocol.',
+    what: 'A broker has no DescribeConfigs API.',
+    causes: ['The server implements only a part of the Kafka protocol.', 'The broker is older than Kafka 0.11.'],
     routineWhen: "No tool needs the broker's configs.",
     action: "Use the service's own way to read and change configs.",
   },

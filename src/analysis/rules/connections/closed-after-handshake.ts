@@ -13,9 +13,12 @@ export const closedAfterHandshake: Rule = {
   code: 'closed-after-handshake',
   docs: {
     title: 'Connection closed after the TLS handshake',
-    what:
-      "A server repeatedly closed one host's connections right after the TLS handshake. Without TLS keys, the reason is inferred from" +
-      ' sizes and times.',
+    what: "A server repeatedly closed one host's connections right after the TLS handshake. The capture has no keys for them.",
+    causes: [
+      'The SASL credentials or the mechanism are wrong.',
+      'The listener requires a client certificate, and the client sent none that it trusts.',
+      'The listener requires SASL, and the client has security.protocol=SSL.',
+    ],
     routineWhen: 'The server is not a Kafka broker, and closes the connection after each response.',
     action: 'Look for "Failed authentication" in the broker\'s log. Check the client\'s credentials, sasl.mechanism and certificate.',
   },
@@ -27,10 +30,10 @@ export const closedAfterHandshake: Rule = {
         title: message`${briefHosts} lost ${connections} right after the TLS handshake`,
         text: [
           message`${connections} from ${clients} to ${server} ended ${mayHaveLoggedIn ? 'after the TLS handshake and a few small messages' : 'as soon as the TLS handshake was complete'}`,
-          mayHaveLoggedIn ? message`probably the SASL login failed` : message`probably the server rejected the client certificate`,
-          message`this is inferred from sizes and times, without TLS keys`,
+          message`without TLS keys, only sizes and times are known`,
           ...comparedConnections(cluster, group),
         ],
+        probableCause: mayHaveLoggedIn ? message`the SASL login failed` : message`the server rejected the client certificate`,
       };
     });
   },

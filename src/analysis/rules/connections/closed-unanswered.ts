@@ -1,11 +1,20 @@
-import { message } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
+import { maxOf, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { closedFor } from './shared/closings.ts';
+import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { type Closing, closedFor } from './shared/closings.ts';
 
 /** More than a default batch (`batch.size`). */
 const NOTABLE_BYTES = 32 << 10;
+/** A shorter SASL session would be of no use. */
+const MIN_SESSION_MILLIS = 1000;
+/** How much the time from connecting to the end of the login may vary. */
+const LOGIN_MILLIS = 500;
+const ZOOKEEPER_PORT = '2181';
 const showValuesOf = ['socket.request.max.bytes'];
 
 export const closedUnanswered: Rule = {
@@ -13,25 +22,34 @@ export const closedUnanswered: Rule = {
   docs: {
     title: 'Connection closed without a response',
     what: 'A server closed the connection instead of responding to a request.',
+    causes: [
+      'The broker stopped.',
+      'The broker, a proxy or a firewall had dropped an idle connection.',
+      'The request was larger than socket.request.max.bytes, or malformed.',
+      "The connection's SASL session had expired (connections.max.reauth.ms), and the client is too old to be told its lifetime.",
+      'The server is a proxy that lost its connection to the broker.',
+      'The listener requires TLS, or belongs to another service, such as ZooKeeper.',
+    ],
     routineWhen: 'The connection had been idle or the broker was shutting down, and the client retried.',
     action: "Read the server's log at that time. Only the log gives the reason for certain.",
   },
+  causedBy: ['proxy-header'],
   *find(cluster) {
-    yield* closedFor(cluster, 'too-large', (group) => {
-      const size = say.atLeast(
-        group.map(({ bytes }) => bytes),
-        say.bytes,
-      );
-      return {
-        occasion: message`at a request of ${size}`,
-        cause: [message`probably the request of ${size} is too large for the broker (socket.request.max.bytes)`],
-        showValuesOf,
-      };
-    });
-    yield* closedFor(cluster, 'not-kafka', () => ({
-      occasion: message`without sending any data`,
-      cause: [message`probably the listener uses TLS, or it belongs to another service, such as ZooKeeper`],
+    yield* closedFor(cluster, 'too-large', (group) => ({
+      occasion: message`at a request of ${sizeOf(group)}`,
+      cause: [],
+      probableCause: tooLarge(group),
+      showValuesOf,
     }));
+    const silent = closedFor(cluster, 'not-kafka', ([{ origin }]) => ({
+      occasion: message`without sending any data`,
+      cause: [message`the capture has no Kafka response from that address`],
+      probableCause: usesTls(cluster, origin.server)
+        ? message`the listener requires TLS, which other connections to it use`
+        : origin.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, whose default port this is`,
+    }));
+    // If the server is a proxy, the finding about its own connections to a broker explains these.
+    for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
     yield* closedFor(cluster, 'idle', (group) => {
       const idle = say.atLeast(
         group.map(({ answeredAt, origin }) => elapsed(answeredAt, origin.first)),
@@ -39,18 +57,48 @@ export const closedUnanswered: Rule = {
       );
       return {
         occasion: message`that had been idle for ${idle}`,
-        cause: [message`the connection had been idle for ${idle}, which probably exceeded an idle timeout`],
+        cause: [message`the connection had been idle for ${idle}`],
+        probableCause: message`an idle timeout had expired`,
       };
     });
-    yield* closedFor(cluster, 'stale', () => ({
+    yield* closedFor(cluster, 'stale', (group) => ({
       occasion: message`that began before the capture`,
-      cause: [message`the server may have dropped the connections before the capture began`],
+      cause: [
+        message`the capture shows no earlier response on ${unique(group, ({ origin }) => origin.endpoint).length === 1 ? 'it' : 'them'}`,
+      ],
     }));
-    yield* closedFor(cluster, 'unknown', ([{ bytes }]) => ({
-      occasion: message`without a response`,
-      ...(bytes < NOTABLE_BYTES
-        ? { cause: [] }
-        : { cause: [message`the request of ${say.bytes(bytes)} may be too large (socket.request.max.bytes)`], showValuesOf }),
-    }));
+    yield* closedFor(cluster, 'unknown', (group) => ({ occasion: message`without a response`, ...commonTrait(cluster, group) }));
   },
 };
+
+function sizeOf(group: readonly Closing[]): Message {
+  return say.atLeast(
+    group.map(({ bytes }) => bytes),
+    say.bytes,
+  );
+}
+
+function tooLarge(group: readonly Closing[]): Message {
+  return message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`;
+}
+
+/** What the closed connections have in common, if the server closed them one after another. A single event may close many at once. */
+function commonTrait(cluster: Cluster, group: readonly Closing[]) {
+  const oldest = group.filter(({ behind }) => behind === null);
+  const opened = ({ origin }: Closing) => connectionOf(cluster, origin)?.first ?? null;
+  const { first } = spanOf(oldest.map(({ origin }) => origin));
+  if (!oldest.some((each) => elapsed(first, opened(each)) > 0)) return { cause: [] };
+  if (oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) return { cause: [], probableCause: tooLarge(oldest), showValuesOf };
+  // A broker closes the connection at the first request after the session has expired, even if it couldn't tell the client (KIP-368).
+  const closedAges = oldest.map((each) => elapsed(opened(each), each.origin.first));
+  const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
+  const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
+  if (!isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown')) return { cause: [] };
+  return {
+    cause: [
+      message`each had been open for ${say.atLeast(closedAges, say.duration)}`,
+      message`the client uses a version of the SASL login in which it cannot re-authenticate`,
+    ],
+    probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
+  };
+}

@@ -1,6 +1,8 @@
+import { grouped } from '../../../base/collections.ts';
 import { message, typed } from '../../../contract/message.ts';
 import { spanOf } from '../../../origin/instants.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
+import { flowsByClient } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
@@ -10,23 +12,34 @@ export const clustersMixed: Rule = {
   docs: {
     title: 'Metadata from several clusters',
     what: 'One client id on one host got metadata from several clusters.',
-    routineWhen: 'The client works with several clusters on purpose, as MirrorMaker does, or several programs share the client id.',
+    causes: [
+      "The client's bootstrap.servers has addresses of different clusters.",
+      'The client works with several clusters on purpose, as MirrorMaker does.',
+      'Several programs on the host share the client id.',
+      'The client was moved to another cluster.',
+    ],
+    routineWhen: 'The client is meant to use each of these clusters.',
     action: "Check that all addresses in the client's bootstrap.servers belong to one cluster.",
   },
-  *find({ bootstraps }) {
+  *find(cluster) {
+    const { bootstraps, profiles } = cluster;
     for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
       const servers = ids.map(({ origin }) => origin.server);
       // The rule `address-shared` reports a single address that leads to several clusters.
       if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
       const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.server(origin.server)})`));
+      const writes = (flowsByClient(cluster).get(client) ?? []).filter(({ role }) => role === 'producer');
+      const written = grouped(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
+      // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
+      const choosesAtStart = alternates && (profiles.of(client)?.lifeCycle.starts ?? 0) > ids.length;
       yield {
         title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,
         text: [
           message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
-          message`its bootstrap.servers may mix these clusters`,
-          message`this is harmless if the client ${alternates ? 'uses them on purpose' : 'was moved to another cluster'}, or if several programs share the id`,
+          written.length > 0 && message`it wrote to ${say.topics(written.map(([{ topic }]) => topic))} in more than one of them`,
         ],
-        about: { servers, clients: [client], hosts: [client.host] },
+        probableCause: choosesAtStart && message`its bootstrap.servers has addresses of different clusters`,
+        about: { servers, clients: [client], hosts: [client.host], topics: written.flat().map(({ topic }) => topic) },
         count: ids.length,
         ...spanOf(ids.map(({ origin }) => origin.last)),
         client: client.host,

@@ -2,7 +2,7 @@ import { grouped, maxOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { type Connection, hasForeignPort, tcpConnections } from '../../entities/connections.ts';
-import type { Rule, Sentences } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
 import { wouldShowClosing } from '../../inference/coverage.ts';
@@ -21,6 +21,7 @@ export const connectionChurn: Rule = {
     what:
       'A host opens many connections, and closes them within seconds or leaves them open after a single Produce. Every connection costs ' +
       'handshakes, a login and a Metadata request, and an open one holds a file descriptor of the broker.',
+    causes: ['The application creates a new client for each record or request.', "The client's connections.max.idle.ms is very low."],
     routineWhen: 'The host runs many short jobs or command-line tools.',
     action:
       'Reuse clients. One producer or admin client can serve a whole process. A Java consumer is not thread-safe, so keep one for ' +
@@ -39,16 +40,22 @@ export const connectionChurn: Rule = {
     return perServer(cluster, churning, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const { first, last } = spanOf(group.map((each) => each.first));
       const time = say.duration(elapsed(first, last));
+      const { text, probableCause } = describeUse(cluster, group, short);
       return {
         title: message`${briefHosts} opened ${connections} to ${briefServer} in ${time}`,
-        text: [message`${clients} opened ${connections} to ${server} in ${time}`, ...describeUse(cluster, group, short)],
+        text: [message`${clients} opened ${connections} to ${server} in ${time}`, ...text],
+        probableCause,
         harm: null,
       };
     });
   },
 };
 
-function describeUse(cluster: Cluster, all: readonly Connection[], short: ReadonlySet<Connection>): Sentences {
+function describeUse(
+  cluster: Cluster,
+  all: readonly Connection[],
+  short: ReadonlySet<Connection>,
+): Pick<Finding, 'text' | 'probableCause'> {
   const closed = all.filter((each) => short.has(each));
   const open = all.filter((each) => isLeftOpen(cluster, each));
   const single = all.filter((each) => hasOneProduce(cluster, each));
@@ -57,12 +64,15 @@ function describeUse(cluster: Cluster, all: readonly Connection[], short: Readon
   // A third is enough, because a producer also connects to bootstrap and to get its producer id.
   const isCommon = ({ length }: readonly Connection[]) => length >= all.length / 3;
   const isLeak = isCommon(single.filter((each) => isLeftOpen(cluster, each)));
-  return [
+  // A producer also reconnects when the server or the network ends its connection.
+  const isByChoice = isCommon(single.filter((each) => short.has(each) || isLeftOpen(cluster, each)));
+  const text = [
     closed.length > 0 && message`${some(closed)} closed within ${say.duration(maxOf(closed, ({ first, ended }) => elapsed(first, ended)))}`,
     open.length > 0 && message`${some(open)} still open at the end of the capture`,
     isCommon(single) && message`${say.counted(single.length, 'connection')} carried a single Produce`,
-    isCommon(single) && message`probably the application creates a new producer for each record${isLeak ? ', and does not close it' : ''}`,
   ];
+  const cause = message`the application creates a new producer each time it writes${isLeak ? ', and does not close it' : ''}`;
+  return { text, probableCause: isByChoice && cause };
 }
 
 function useOf({ network }: Cluster, { stream }: Connection): ConnectionUse | undefined {

@@ -9,10 +9,12 @@ export const connectionLimit: Rule = {
   docs: {
     title: 'Connection limit reached',
     what: "A server closed a host's new connections without sending any data, while it kept that host's older connections open.",
+    causes: [
+      'The host reached max.connections.per.ip, or its entry in max.connections.per.ip.overrides.',
+      'The host exceeded a connection_creation_rate quota.',
+    ],
     routineWhen: 'Never.',
-    action:
-      "The broker's log names the limit: max.connections.per.ip, its overrides, or a connection_creation_rate quota. Before you raise" +
-      ' the limit, look for a client that leaks connections.',
+    action: "The broker's log names the limit. Before you raise it, look for a client that leaks connections.",
   },
   find: (cluster) =>
     perServer(cluster, shortConnections(cluster, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => ({
@@ -20,8 +22,8 @@ export const connectionLimit: Rule = {
       text: [
         message`${server} closed ${say.counted(length, 'new connection')} from ${clients} without sending any data`,
         message`it kept older connections from the same address open`,
-        message`probably that address reached a connection limit (max.connections.per.ip)`,
       ],
+      probableCause: message`that address reached a connection limit (max.connections.per.ip)`,
       showValuesOf: ['max.connections.per.ip'],
     })),
 };

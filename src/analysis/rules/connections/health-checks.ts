@@ -1,17 +1,21 @@
 import { grouped } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { isForKafka, tcpConnections } from '../../entities/connections.ts';
+import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { perServer } from './shared/per-server.ts';
 
 const MIN_CONNECTIONS = 3;
+/** Probes come about once a second at most (`periodSeconds` in Kubernetes), and a host may run two of them. */
+const MIN_INTERVAL_MILLIS = 400;
 
 export const healthChecks: Rule = {
   code: 'health-checks',
   docs: {
     title: 'TCP health checks',
     what: 'A host opens connections and closes them without sending any data.',
+    causes: ['A load balancer or a liveness probe checks the port.', 'A client gives up its connections before its first request.'],
     routineWhen: 'The host is a load balancer or a liveness probe.',
     action: 'No action is needed.',
   },
@@ -25,13 +29,16 @@ export const healthChecks: Rule = {
         isForKafka(cluster, server),
     );
     const repeated = grouped(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
-    return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, { length }) => ({
-      title: message`${briefHosts} opened ${say.counted(length, 'empty connection')} to ${briefServer}`,
-      text: [
-        message`${clients} opened ${connections} to ${server}, and closed them without a request`,
-        message`these are probably health checks`,
-      ],
+    return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => ({
+      title: message`${briefHosts} opened ${say.counted(group.length, 'empty connection')} to ${briefServer}`,
+      text: [message`${clients} opened ${connections} to ${server}, and closed them without a request`],
+      probableCause: grouped(group, ({ host }) => host).every(isSpreadOut) && message`these are health checks`,
       harm: null,
     }));
   },
 };
+
+function isSpreadOut(connections: readonly Connection[]): boolean {
+  const { first, last } = spanOf(connections.map((each) => each.first));
+  return elapsed(first, last) >= (connections.length - 1) * MIN_INTERVAL_MILLIS;
+}

@@ -1,18 +1,27 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { derived } from '../../model/cluster.ts';
 import { closedFor } from './shared/closings.ts';
 
 export const loginWanted: Rule = {
   code: 'login-wanted',
   docs: {
     title: 'SASL authentication required',
-    what: 'A listener responded to ApiVersions and closed the connection at the next request. A listener that requires SASL does this.',
+    what: 'A client did not log in, and the listener closed the connection at the first request after ApiVersions.',
+    causes: ['The listener requires SASL. The broker then logs "Unexpected Kafka request of type METADATA during SASL handshake".'],
     routineWhen: 'The client is a port scanner.',
     action: "Set the client's security.protocol to SASL_PLAINTEXT or SASL_SSL, and configure a mechanism and credentials.",
   },
   find: (cluster) =>
-    closedFor(cluster, 'login-missing', () => ({
-      occasion: message`that had not authenticated`,
-      cause: [message`the client had not authenticated`, message`probably the listener requires a SASL login`],
-    })),
+    closedFor(cluster, 'login-missing', ([{ origin }]) => {
+      const usesSasl = saslServers(cluster).has(origin.server);
+      return {
+        occasion: message`that had not authenticated`,
+        cause: [message`the client had not authenticated`, usesSasl && message`the listener requires a SASL login`],
+        probableCause: !usesSasl && message`the listener requires a SASL login`,
+      };
+    }),
 };
+
+/** A listener that accepts a SASL login requires one on every connection. */
+const saslServers = derived(({ logins }) => new Set(Array.from(logins.all(), ({ origin }) => origin.server)));

@@ -5,6 +5,7 @@ import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
+import { isAdvertised, isAdvertisedPort } from '../../entities/brokers.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
@@ -22,9 +23,17 @@ export const notABroker: Rule = {
   code: 'not-a-broker',
   docs: {
     title: 'Server is not a broker',
-    what: 'A client sends Kafka requests to a web server, an SSH server or a KRaft controller.',
+    what:
+      'A client sends Kafka requests to a web server, an SSH server or a KRaft controller. A client reads "HTTP" as the size of a response: ' +
+      'librdkafka logs "Invalid response size 1213486160", and a Java client can fail with an OutOfMemoryError.',
+    causes: [
+      "The client's bootstrap.servers has the wrong address or port.",
+      'A broker advertises the wrong address or port.',
+      'A proxy in front of the broker runs in HTTP mode instead of TCP mode.',
+    ],
     routineWhen: 'Never.',
-    action: "Correct the client's bootstrap.servers.",
+    action:
+      "Put a broker's address into the client's bootstrap.servers. If a broker advertises the wrong address, correct its advertised.listeners.",
   },
   find: (cluster) => [...otherProtocols(cluster), ...controllers(cluster)],
 };
@@ -34,13 +43,14 @@ function otherProtocols(cluster: Cluster): Finding[] {
     const wrong = tcpConnections(cluster).filter(
       ({ clientFirstBytes, serverFirstBytes }) => beginsWith(serverFirstBytes, greeting) && isKafkaRequest(clientFirstBytes),
     );
-    return perServer(cluster, wrong, ({ clients, connections }, [{ server }]) => ({
+    return perServer(cluster, wrong, ({ clients, connections }, [{ server, broker }]) => ({
       title: message`server ${say.server(server)} replied to Kafka requests in ${protocol}`,
       text: [
         message`${clients} sent Kafka requests to ${say.server(server)} on ${connections}`,
         message`the server replied in ${protocol}, so it is not a Kafka broker`,
-        message`the client's bootstrap.servers has the wrong address or port`,
+        isAdvertised(cluster, server) && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
       ],
+      probableCause: !isAdvertisedPort(cluster, server) && message`the client has that address in its bootstrap.servers`,
     }));
   });
 }
@@ -58,10 +68,8 @@ function controllers(cluster: Cluster): Finding[] {
     const clients = origins.map(({ client }) => client);
     return findingFrom(origins, {
       title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
-      text: [
-        message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`,
-        message`the client's bootstrap.servers needs the address of a broker`,
-      ],
+      text: [message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`],
+      probableCause: message`the client has that address in its bootstrap.servers`,
       about: { servers: [server] },
       ...spanOf(origins.map(({ last }) => last)),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },

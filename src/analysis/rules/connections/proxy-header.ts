@@ -10,6 +10,10 @@ export const proxyHeader: Rule = {
   docs: {
     title: 'PROXY protocol header rejected',
     what: 'A load balancer sends a PROXY protocol header, and the server closes the connection when it receives the header.',
+    causes: [
+      'The load balancer sends the header straight to a broker (send-proxy in HAProxy). The broker logs an InvalidReceiveException.',
+      'The server is a proxy that expects the header, but cannot reach its own backend.',
+    ],
     routineWhen: 'Never.',
     action: 'Turn off the PROXY protocol for this backend, unless a proxy in front of the broker expects the header.',
   },
@@ -18,13 +22,24 @@ export const proxyHeader: Rule = {
     const closed = tcpConnections(cluster)
       .filter((each) => serverClosedAfter(isProxyHeader, each))
       .map((each) => ({ ...each, host: peerHost(each) }));
-    return perServer(cluster, closed, ({ server, briefServer, connections }, group) => ({
-      title: message`${briefServer} closed ${connections} at a PROXY protocol header`,
-      text: [
-        message`${say.hosts(unique(group, ({ host }) => host))} began ${connections} with a PROXY protocol header`,
-        message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,
-        message`Apache Kafka does not accept this header`,
-      ],
-    }));
+    const acceptsHeader = new Set(
+      tcpConnections(cluster).flatMap(({ clientFirstBytes, serverBytes, server }) =>
+        serverBytes > 0 && isProxyHeader(clientFirstBytes) ? server : [],
+      ),
+    );
+    return perServer(cluster, closed, ({ server, briefServer, connections }, group) => {
+      const proxies = unique(group, ({ host }) => host);
+      return {
+        title: message`${briefServer} closed ${connections} at a PROXY protocol header`,
+        text: [
+          message`${say.hosts(proxies)} began ${connections} with a PROXY protocol header`,
+          message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,
+        ],
+        probableCause:
+          !acceptsHeader.has(group[0].server) && message`the listener does not expect this header, which Apache Kafka does not support`,
+        // A proxy then closes the connections of its own clients.
+        subjects: [...cluster.servers.states.keys()].filter(({ host }) => proxies.includes(host)),
+      };
+    });
   },
 };

@@ -17,6 +17,7 @@ export const responseTooLarge: Rule = {
   docs: {
     title: 'Response too large for the client',
     what: 'A client repeatedly closed the connection when the same large response arrived.',
+    causes: ["A record batch is larger than the client's limit for responses."],
     routineWhen: 'Never.',
     action:
       "Raise the client's limit for responses (receive.message.max.bytes in librdkafka). A broker sends the first batch whole, even " +
@@ -50,8 +51,8 @@ export const responseTooLarge: Rule = {
           message`${say.client(client)} closed its connection ${times} when a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)} arrived`,
           isOversized && message`the client had asked for at most ${say.bytes(maxBytes)}`,
           isOversized && message`a broker exceeds that limit to return at least one whole batch`,
-          message`probably the response is too large for the client`,
         ],
+        probableCause: message`the response is too large for the client`,
         evidence: { view: 'trace', clients: [client], host: client.host },
         harm: blockedDuring(origins),
         subjects: [client],

@@ -8,8 +8,9 @@ export const responsesOutOfOrder: Rule = {
   docs: {
     title: 'Responses out of order',
     what: 'A server responded out of order, or skipped a response. The protocol forbids both, and Java clients fail when it happens.',
+    causes: ['A proxy between client and broker reorders or drops responses.', 'A server that is not Apache Kafka has a bug.'],
     routineWhen: 'Never.',
-    action: 'Look for a proxy between client and broker, or for a bug in a server that is not Apache Kafka.',
+    action: 'If there is a proxy, capture on both sides of it to see where the order changes.',
   },
   *find(cluster) {
     const { unanswered, overtaken } = cluster.connections;

@@ -14,6 +14,11 @@ export const serverSilent: Rule = {
   docs: {
     title: 'No reply to connection attempts',
     what: 'Connection attempts (SYNs) to an address got no reply at all.',
+    causes: [
+      "The broker advertises an address that is reachable only inside its own network, such as a container's address.",
+      'A firewall drops the packets.',
+      "The server's host is down, or no longer has that address.",
+    ],
     routineWhen: 'The address is an old entry in bootstrap.servers, and clients reach another one.',
     action: 'Check routes and firewalls. If a broker advertises the address, also check its advertised.listeners.',
   },
@@ -22,18 +27,25 @@ export const serverSilent: Rule = {
     const ignored = tcpConnections(cluster).filter(
       (each) => each.outcome === 'unanswered' && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
     );
+    // Some broker sent these clients their metadata, so the brokers are not all down.
+    const dead = new Set(ignored.flatMap(({ server }) => (cluster.servers.of(server).lastResponse === null ? server.address : [])));
+    const stranded = [...cluster.bootstraps.unfinished.values()].filter(({ advertised }) =>
+      advertised.every(({ address }) => dead.has(address)),
+    );
     return perServer(cluster, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const [{ server: silent, broker }] = group;
       const advertises = isAdvertised(cluster, silent);
+      const bootstrap = stranded.find(({ advertised }) => advertised.some(({ address }) => address === silent.address));
       const syns = sumOf(group, ({ attempts }) => attempts);
       return {
         title: message`${briefHosts} got no reply when connecting to ${briefServer}`,
         text: [
           message`${clients} sent ${say.counted(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
-          broker.nodeId !== null && message`either the broker was down, or the address was unreachable from ${briefHosts}`,
+          bootstrap && message`the bootstrap server ${say.server(bootstrap.origin.server)} did respond, but no advertised address did`,
           ...comparedConnections(cluster, group),
         ],
+        probableCause: bootstrap && message`the advertised address is unreachable from ${briefHosts}`,
         showValuesOf: advertises ? ['advertised.listeners'] : [],
         subjects: group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []),
       };

@@ -13,6 +13,11 @@ export const tlsRefused: Rule = {
   docs: {
     title: 'TLS handshake failed',
     what: 'A TLS handshake failed. The alert shows which side refused, and why. An encrypted alert is recognised by its size.',
+    causes: [
+      "The client does not trust the server's certificate, or the certificate has expired or lacks the server's name.",
+      'The server requires a client certificate that it trusts.',
+      'The two sides have no TLS version or cipher suite in common.',
+    ],
     routineWhen: 'The client is a scanner that tries several protocol versions.',
     action: 'Check certificates, trust stores, ssl.client.auth and the enabled protocols on both sides.',
   },
@@ -54,10 +59,10 @@ function encryptedAlerts(cluster: Cluster): Finding[] {
       title: message`${briefHosts} aborted ${say.counted(group.length, 'TLS handshake')} with ${briefServer}`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
-        message`the client aborted each handshake, probably because it rejected the server's certificate`,
-        message`this is inferred without TLS keys, because the client's last message had the size of an alert`,
+        message`the client ended each handshake with an encrypted message that has the size of an alert`,
         ...comparedConnections(cluster, group),
       ],
+      probableCause: message`the client rejected the server's certificate`,
       harm: { kind: 'failed', count: group.length },
     };
   });

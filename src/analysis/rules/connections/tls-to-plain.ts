@@ -8,22 +8,25 @@ export const tlsToPlain: Rule = {
   code: 'tls-to-plain',
   docs: {
     title: 'TLS client on a plaintext listener',
-    what:
-      'A client began a TLS handshake with a plaintext listener. The broker reads the ClientHello as a request of 369 MB, and closes ' +
-      'the connection.',
+    what: 'A client began a TLS handshake, and the server closed the connection without a reply.',
+    causes: [
+      'The listener has no TLS. The broker reads the ClientHello as a request of 369 MB, and logs an InvalidReceiveException.',
+      'A proxy has no backend for the server name.',
+    ],
     routineWhen: 'The client is a port scanner.',
     action: "Use the TLS listener's port, or correct the client's security.protocol.",
   },
   find: (cluster) =>
-    perServer(cluster, unansweredHellos(cluster).others, ({ server, briefServer, clients, connections }, group) => ({
-      title: message`${briefServer} closed ${connections} at the TLS ClientHello`,
-      text: [
-        message`${clients} began a TLS handshake with ${server}, which closed ${connections} without a reply`,
-        speaksPlaintextKafka(cluster, group[0].server)
-          ? message`other clients use that listener in plaintext, so it has no TLS`
-          : // A proxy that routes by server name may close without an alert too.
-            message`probably the listener has no TLS`,
-      ],
-      harm: { kind: 'failed', count: group.length },
-    })),
+    perServer(cluster, unansweredHellos(cluster).others, ({ server, briefServer, clients, connections }, group) => {
+      const isPlaintext = speaksPlaintextKafka(cluster, group[0].server);
+      return {
+        title: message`${briefServer} closed ${connections} at the TLS ClientHello`,
+        text: [
+          message`${clients} began a TLS handshake with ${server}, which closed ${connections} without a reply`,
+          isPlaintext && message`other clients use that listener in plaintext, so it has no TLS`,
+        ],
+        probableCause: !isPlaintext && message`the listener has no TLS`,
+        harm: { kind: 'failed', count: group.length },
+      };
+    }),
 };

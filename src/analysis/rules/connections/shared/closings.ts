@@ -103,7 +103,7 @@ function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempt
   return elapsed(request.answeredAt, origin.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
-interface Explanation extends Pick<Finding, 'showValuesOf'> {
+interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
   /** The end of the title `broker 1 closed 2 connections …`. */
   readonly occasion: Message;
   readonly cause: Sentences;
