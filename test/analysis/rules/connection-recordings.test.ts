@@ -1,7 +1,7 @@
 import test from 'ava';
 import { findingsIn } from './scene.ts';
 
-/** The one problem in each recording of Kafka 4.3.0: its code, its count by the broker's or the client's log, and the end of its text. */
+/** The one problem in each recording of Kafka 4.3.0: its code, its number of connections or clients, and its text. */
 const problems: Readonly<Record<string, RegExp>> = {
   'advertised-address-drops-packets': /^server-silent 2: .* Probably the advertised address is unreachable from host 10.62.5.21\.$/,
   'bootstrap-from-a-controller': /^not-a-broker 1: .* KRaft controller .* Probably the client has that address in its bootstrap.servers\.$/,

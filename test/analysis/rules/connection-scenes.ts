@@ -366,14 +366,14 @@ export const connectionScenes: readonly Scene[] = [
     code: 'closed-unanswered',
     about: 'one large request has no probable cause',
     trigger: [closedAtLargeWrite(1)],
-    script: /closed 1 connection instead of responding\.$/,
+    script: /The request had 39\.\d KiB\.$/,
     nearMiss: [served],
   },
   {
     code: 'closed-unanswered',
     about: 'at a large request on one connection after another',
     trigger: [closedAtLargeWrite(1), closedAtLargeWrite(10)],
-    script: /Probably the request of 39\.\d KiB is too large for the broker/,
+    script: /The request had 39\.\d KiB\. Probably the request is too large for the broker/,
     nearMiss: [served],
   },
   {

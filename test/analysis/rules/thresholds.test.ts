@@ -79,7 +79,7 @@ const thresholds: readonly Threshold[] = [
     (n) => range(n).map((index) => connectionFrom(`app-${index}`, [produce(1, { [`t${index}-0`]: { errorCode: DENIED } })]))],
   ['seconds from a large response to the closing', /response-too-large/, 0.24, 0.26, (s) => [closesAtLarge(1, s), closesAtLarge(2, s)]],
   ['seconds between two such closings', /response-too-large/, 19, 21, (s) => [closesAtLarge(1), closesAtLarge(1 + s)]],
-  ['KiB of a request that may be too large', /may be too large/, 32, 31,
+  ['KiB of a request whose size is mentioned', /The request had/, 32, 31,
     (n) => [closed(3, unanswered(produce(2, { 'orders-0': { records: [batch(1, { valueBytes: n << 10 })] } })))]],
   ['Metadata requests without a connection', /advertised-unreachable/, 5, 4, (n) => asksFor(spread(n, 4))],
   ['seconds that five such requests take', /advertised-unreachable/, 24, 26, (s) => asksFor(spread(5, s))],

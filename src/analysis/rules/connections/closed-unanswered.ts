@@ -38,7 +38,7 @@ export const closedUnanswered: Rule = {
     yield* closedFor(cluster, 'too-large', (group) => ({
       occasion: message`at a request of ${sizeOf(group)}`,
       cause: [],
-      probableCause: tooLarge(group),
+      probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
       showValuesOf,
     }));
     const silent = closedFor(cluster, 'not-kafka', ([{ origin }]) => ({
@@ -78,22 +78,21 @@ function sizeOf(group: readonly Closing[]): Message {
   );
 }
 
-function tooLarge(group: readonly Closing[]): Message {
-  return message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`;
-}
-
-/** What the closed connections have in common, if the server closed them one after another. A single event may close many at once. */
+/** What the closed connections have in common. It suggests a cause only if they were closed one after another, not by a single event. */
 function commonTrait(cluster: Cluster, group: readonly Closing[]) {
   const oldest = group.filter(({ behind }) => behind === null);
   const opened = ({ origin }: Closing) => connectionOf(cluster, origin)?.first ?? null;
   const { first } = spanOf(oldest.map(({ origin }) => origin));
-  if (!oldest.some((each) => elapsed(first, opened(each)) > 0)) return { cause: [] };
-  if (oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) return { cause: [], probableCause: tooLarge(oldest), showValuesOf };
+  const isRepeated = oldest.some((each) => elapsed(first, opened(each)) > 0);
+  if (oldest.length > 0 && oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) {
+    const probableCause = isRepeated && message`the request is too large for the broker (socket.request.max.bytes)`;
+    return { cause: [message`the request had ${sizeOf(oldest)}`], probableCause, showValuesOf };
+  }
   // A broker closes the connection at the first request after the session has expired, even if it couldn't tell the client (KIP-368).
   const closedAges = oldest.map((each) => elapsed(opened(each), each.origin.first));
   const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
   const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
-  if (!isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown')) return { cause: [] };
+  if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown')) return { cause: [] };
   return {
     cause: [
       message`each had been open for ${say.atLeast(closedAges, say.duration)}`,
