@@ -46,8 +46,11 @@ export function skewedRecordsOf(cluster: Cluster) {
  * `retry` are the copies of the first batch. `records` counts the extra copies, and `distinctRecords` counts each record once.
  */
 export const duplicatesOf = derived((cluster) => {
+  // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
+  const ignored = new Set(cluster.connections.unanswered.all().flatMap(({ login, origin }) => (login === 'expired' ? origin.first : [])));
   const repeats = cluster.producers.repeats
     .all()
+    .filter(({ original }) => !ignored.has(original.origin.first))
     .filter(({ original, retry }) => !isRemoved(cluster, original) && !isRemoved(cluster, retry))
     .map((each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
   return grouped(repeats, ({ retry, isProven }) => [retry.origin.client.serial, retry.topic, isProven]).map((group) => {

@@ -94,14 +94,14 @@ test('late responses are related to followers only if the topic has some', async
 
 test('a kill is one problem, although idle connections are first seen by their FIN', async (t) => {
   t.deepEqual(await problemsIn(recording('killed-with-idle-connections')), [
-    'Topic "meters9" lost 13 acknowledged records',
+    'Topic "meters9" lost at least 13 acknowledged records',
     'Broker 1 stopped abruptly',
   ]);
 });
 
 test("a kill is one problem, although the followers' connections close 3 s later", async (t) => {
   const capture = recording('killed-while-cut-off');
-  t.deepEqual(await problemsIn(capture), ['Topic "meters1" lost 14 acknowledged records', 'Broker 2 stopped abruptly']);
+  t.deepEqual(await problemsIn(capture), ['Topic "meters1" lost at least 14 acknowledged records', 'Broker 2 stopped abruptly']);
   t.deepEqual(await textsOf('connection-refused', capture), []);
 });
 

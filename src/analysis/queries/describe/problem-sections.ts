@@ -10,6 +10,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage, explainRefusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
+import { recordsMessage } from '../../findings/wording/records.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { dataPathApis, reportedErrors } from '../../inference/requests/triage.ts';
 import { THROTTLED } from '../../model/errors.ts';
@@ -154,15 +155,17 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
   );
   const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
   const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
-  const { last } = spanOf(failures);
+  const [explanation, hint] = [refusal && explainRefusal(cluster, refusal), hintOf(cluster, first, spanOf(failures).last)];
+  const probableCause = explanation?.probableCause || hint?.probableCause;
   return [
-    message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${say.counted(records, 'record')}${countResponses(failures) > 1 ? ', counting every retry' : ''}` : ''}`,
+    message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${recordsMessage(records, countResponses(failures))}` : ''}`,
     messages.length > 0 && message`the broker said ${say.listed(messages)}`,
     ...loginSentences(cluster, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
-    ...(refusal ? explainRefusal(cluster, refusal).sentences : []),
-    hintOf(cluster, first, last)?.sentence,
+    ...(explanation?.sentences ?? []),
+    hint?.sentence,
+    probableCause && message`probably ${probableCause}`,
     ...(request ? contextOf(cluster, [request, ...requests], 'errors') : []),
     recoverySentence(failures),
   ];

@@ -2,8 +2,8 @@ import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { EARLY_MILLIS } from '../../../origin/timings.ts';
-import { apiKeysOf, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
-import { brokerCount, mayBeOneCluster } from '../../entities/brokers.ts';
+import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { brokerCount, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { lossesOf } from '../../entities/losses.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -12,8 +12,6 @@ import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { describeOutage } from './shared/outage-finding.ts';
-
-const quorumApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerHeartbeat');
 
 export const brokerStopped: Rule = {
   code: 'broker-stopped',
@@ -154,10 +152,6 @@ function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: num
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
   const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || mayHaveMissedHandover(cluster, outage);
   return (mayBePlanned && (failedAttempts === 0 || brokerCount(cluster) !== 1)) || isController(cluster, outage);
-}
-
-function isController(cluster: Cluster, { servers }: Outage): boolean {
-  return servers.length > 0 && servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.of(server).apis.has(apiKey)));
 }
 
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */

@@ -25,7 +25,7 @@ export const changeRedundant: Rule = {
         ...finding,
         title:
           reloads.length > 0
-            ? message`config ${configsInShort(reloads)} was set again, which reloads the file`
+            ? message`config ${configsInShort(reloads)} was set again, which reloads the file if it changed`
             : message`writing ${configsInShort(changes)} changed nothing`,
         text: [
           message`${authorMessage(changes[0])} ${repeatsAction(changes)}`,

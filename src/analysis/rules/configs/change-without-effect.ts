@@ -88,7 +88,7 @@ function* ignoredValues(cluster: Cluster, reported: readonly ConfigChange[]): Ge
     const where = source === STATIC_BROKER_CONFIG ? 'in the properties file of' : 'for';
     yield {
       ...changeFinding(cluster, alike),
-      title: message`setting ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
+      title: message`the value of ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
       text: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}, which is ignored because ${plain(reason)}`],
     };
   }

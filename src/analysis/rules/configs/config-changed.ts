@@ -46,7 +46,7 @@ function titleOf({ changes, parts }: Batch): Message {
     return message`${configsInShort(changes)} were ${changes.every(isBlindDelete) ? 'deleted' : verbOf(changes)}`;
   const config = message`config ${configsInShort(changes)}`;
   if (changes.every(isBlindDelete)) return message`${config} was deleted`;
-  if (changes.every(isReload)) return message`${config} was set again, which reloads the file`;
+  if (changes.every(isReload)) return message`${config} was set again, which reloads the file if it changed`;
   if (parts !== null && to.isSet === false && from.isSet !== false)
     return message`${config} was set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
   const value = parts !== null && !isSecret && to.value !== null && isShortValue(to.value) && valueMessage(key, to.value);

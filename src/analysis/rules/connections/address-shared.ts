@@ -1,4 +1,4 @@
-import { sumOf, unique } from '../../../base/collections.ts';
+import { unique } from '../../../base/collections.ts';
 import { message, typed } from '../../../contract/message.ts';
 import { spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
@@ -6,6 +6,7 @@ import type { Server } from '../../../origin/server.ts';
 import { DESCRIBE_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers.ts';
+import { countResponses, failuresOf } from '../../entities/failures.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
@@ -42,8 +43,8 @@ export const addressShared: Rule = {
 
 function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonly Broker[], origin: Origin): Finding {
   const { server } = origin;
-  const misdirected = cluster.errors.all().filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
-  const count = sumOf(misdirected, ({ firstInResponses }) => firstInResponses);
+  const misdirected = failuresOf(cluster).filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
+  const count = countResponses(misdirected);
   const errors = unique(misdirected, ({ code }) => code);
   return {
     title: message`${say.brokers(brokers)} advertise the same address`,

@@ -42,7 +42,7 @@ function describe(losses: NonEmpty<Loss>): Finding {
   const byPartition = [...indexed(losses, (each) => each.partition).values()];
   const clients = say.clients(origins.map(({ client }) => client));
   return findingFrom(origins, {
-    title: message`${topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics)} lost ${say.counted(count, 'acknowledged record')}`,
+    title: message`${topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics)} lost at least ${say.counted(count, 'acknowledged record')}`,
     text: [
       message`${say.broker(acknowledgedBy)} acknowledged ${say.counted(count, 'record')} that ${clients} wrote with acks=${acks === -1 ? 'all' : acks}`,
       ...byPartition.slice(0, NAMED_PARTITIONS).map(offsetsOf),

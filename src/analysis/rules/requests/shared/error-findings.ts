@@ -10,6 +10,7 @@ import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import type { Hint } from '../../../findings/wording/hints.ts';
+import { recordsMessage } from '../../../findings/wording/records.ts';
 import { resourcesOf } from '../../../findings/wording/resources.ts';
 import { configWriteApis, dataPathApis, type ReportableError } from '../../../inference/requests/triage.ts';
 import { THROTTLED } from '../../../model/errors.ts';
@@ -119,10 +120,7 @@ export function effectSentence(summary: ErrorSummary, target: Message = []): Mes
 
 /** How many records the cluster refused for good; null if there were none. */
 export function refusedRecordsSentence({ records, responses }: ErrorSummary): Message | null {
-  if (records === 0) return null;
-  return records === 1 || responses === 1
-    ? message`the cluster refused ${say.counted(records, 'record')}`
-    : message`the cluster refused up to ${say.counted(records, 'record')} (a resent record counts each time)`;
+  return records === 0 ? null : message`the cluster refused ${recordsMessage(records, responses)}`;
 }
 
 /** What failed and why, and the configs that are relevant to the error. */
