@@ -28,7 +28,7 @@ export interface Membership {
 
 /** The membership of each group of which the capture shows a member. */
 export const memberships = derived((cluster): ReadonlyMap<Group, Membership> => {
-  const inRebalances = [...cluster.groups.participants.all()].filter(({ isWithoutRebalance }) => !isWithoutRebalance);
+  const inRebalances = [...cluster.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
   const byGroup = indexed(inRebalances, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
   const all = new Map<Group, Membership>();
   for (const [group, members] of indexed(cluster.groups.members(), (member) => groupOfMember(cluster, member))) {

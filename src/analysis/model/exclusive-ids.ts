@@ -2,6 +2,7 @@ import { MAX_GROUP_MEMBERS } from '../../limits.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { PerClusterStore } from './per-cluster.ts';
+import type { Transaction } from './transaction.ts';
 
 /** An id that only one client may use at a time: the `group.instance.id` in a group, or without a group a `transactional.id`. */
 export interface ExclusiveId {
@@ -20,6 +21,13 @@ export interface Fencing extends ExclusiveId {
   last: PacketPosition;
 }
 
+/** An EndTxn that was refused for its epoch, but only repeated the commit of a transaction that had succeeded. */
+export interface RepeatedCommit {
+  readonly origin: Origin;
+  readonly errorCode: number;
+  readonly transaction: Transaction;
+}
+
 interface Holding {
   /** The first request with the id on the latest connection that used it (`holder`), and on the connection before that (`previous`). */
   readonly holder: Origin;
@@ -31,6 +39,7 @@ interface Holding {
 /** Tracks which client holds each exclusive id, and which clients were fenced as a result. */
 export class ExclusiveIds extends PerClusterStore {
   readonly fencings = this.perCluster<string, Fencing>('fenced clients', MAX_GROUP_MEMBERS);
+  readonly repeatedCommits = this.map<Origin, RepeatedCommit>('repeated commits of transactions', MAX_GROUP_MEMBERS);
   readonly #holders = this.perCluster<string, Holding>('transactional and instance ids', MAX_GROUP_MEMBERS);
 
   /** Records that the coordinator accepted a request with this id. */

@@ -28,6 +28,14 @@ export interface Subtopology {
   readonly internalTopics: readonly string[];
 }
 
+/** The highest generation or member epoch that a coordinator showed for a group. */
+interface Generation {
+  readonly generation: number;
+  readonly since: PacketPosition;
+  /** It was first given to a new member. */
+  readonly isByJoin: boolean;
+}
+
 /** A topic, by name or id, that a client reads as a member of a group. */
 export interface Subscription {
   readonly topic: string;
@@ -56,8 +64,8 @@ export class Groups extends PerClusterStore {
   readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS);
   /** By the client's end of the connection of each member's latest request. */
   readonly #byEndpoint = this.map<string, Member>('connections of group members', MAX_GROUP_MEMBERS);
-  /** By coordinator and group: the highest generation or member epoch that an exchange showed, and when it first did. */
-  readonly #generations = this.map<string, { readonly generation: number; readonly since: PacketPosition }>('groups', MAX_GROUP_MEMBERS);
+  /** By coordinator and group. */
+  readonly #generations = this.map<string, Generation>('groups', MAX_GROUP_MEMBERS);
   /** By coordinator, group and `group.instance.id`. */
   readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
   readonly #memberships = this.perCluster<string, true>('clients of groups', MAX_GROUP_MEMBERS);
@@ -80,12 +88,16 @@ export class Groups extends PerClusterStore {
     const hasMoved = member.hasLostCoordinator || origin.endpoint !== member.latest.endpoint;
     if (hasMoved || generation > member.generation) {
       member.steadySince = origin.last;
-      this.#noteGeneration(origin, groupId, generation);
+      this.#noteGeneration(origin, groupId, generation, isNew);
     }
-    if (hasMoved) this.#byEndpoint.delete(member.latest.endpoint);
+    if (hasMoved) {
+      member.connectedSince = origin.last;
+      this.#byEndpoint.delete(member.latest.endpoint);
+    }
     if (hasMoved || known === undefined) this.#byEndpoint.set(origin.endpoint, member);
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
+    if (member.end === null) member.silentSince = member.latest.last;
     member.latest = origin;
     return member;
   }
@@ -102,6 +114,12 @@ export class Groups extends PerClusterStore {
   hadGeneration({ server, first }: Origin, groupId: string, generation: number): boolean | null {
     const known = this.#generations.get(`${server} ${groupId}`);
     return known ? known.generation === generation && isAfter(first, known.since) : null;
+  }
+
+  /** Whether something else than this join began the epoch that the join got. Each join raises the epoch, so two can't begin the same one. */
+  isEarlierEpoch(join: Origin, groupId: string, epoch: number): boolean {
+    const known = this.#generations.get(`${join.server} ${groupId}`);
+    return known?.generation === epoch && (known.isByJoin || isAfter(join.first, known.since));
   }
 
   /** Records that a member sent its `group.instance.id` and was not fenced. */
@@ -200,9 +218,9 @@ export class Groups extends PerClusterStore {
     this.#memberships.set(server, `${client.serial} ${groupId}`, true);
   }
 
-  #noteGeneration({ server, last }: Origin, groupId: string, generation: number): void {
+  #noteGeneration({ server, last }: Origin, groupId: string, generation: number, isByJoin: boolean): void {
     const key = `${server} ${groupId}`;
-    if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: last });
+    if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: last, isByJoin });
   }
 }
 

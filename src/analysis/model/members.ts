@@ -42,6 +42,10 @@ export class Member {
   pollIntervalMillis = POLL_INTERVAL_MILLIS;
   /** Since this time the member has had the same generation and the same connection to its coordinator. */
   steadySince: PacketPosition;
+  /** Since this time the member has had the same connection to its coordinator, in any generation. */
+  connectedSince: PacketPosition;
+  /** The end of the exchange before its latest one, or before the one that ended its membership. */
+  silentSince: PacketPosition;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
   hasLostCoordinator = false;
   /** When its coordinator last closed its connection. */
@@ -64,6 +68,6 @@ export class Member {
     this.id = this.firstId = id;
     this.origin = this.latest = origin;
     this.isNew = isNew;
-    this.steadySince = origin.last;
+    this.steadySince = this.connectedSince = this.silentSince = origin.last;
   }
 }

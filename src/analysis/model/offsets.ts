@@ -27,7 +27,10 @@ interface Pause {
   readonly endedBy: Origin;
   /** The client and member that had committed before the pause. */
   readonly before: Pick<GroupOffset, 'committer' | 'member'>;
-  /** One member had the partition throughout, on one connection. */
+  /**
+   * The member that ended the pause has been on one connection since `confirmed`. It has had the partition since then, whatever rebalances
+   * there were, because a member fetches the committed offset of each partition that it gets.
+   */
   readonly isOneMember: boolean;
 }
 
@@ -225,7 +228,7 @@ function notePause(offset: GroupOffset, { origin, member = null }: Commit): void
   const { last, seen } = committed;
   if (last === null || seen === null) return;
   if (secondsOf(origin.last) - last.time < (pause === null ? MIN_STALL_SECONDS : secondsOf(pause.endedBy.last) - pause.from)) return;
-  const isOneMember = member !== null && member === offset.member && secondsOf(member.steadySince) <= last.time;
+  const isOneMember = member !== null && secondsOf(member.connectedSince) <= secondsOf(seen);
   const before = { committer: offset.committer, member: offset.member };
   offset.pause = { offset: last.value, from: last.time, confirmed: seen, endedBy: origin, before, isOneMember };
 }

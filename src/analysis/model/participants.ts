@@ -38,6 +38,8 @@ interface Facts extends Subscribed {
   readonly isNew?: boolean | undefined;
   /** It joined a generation that the group already had, as a static member does after a restart. */
   readonly isWithoutRebalance?: boolean;
+  /** It is new, and the coordinator has yet to compute its first assignment. So its join belongs to the rebalance of its next epoch. */
+  readonly isDeferred?: boolean;
   /** Empty for a classic member of a consumer group, whose coordinator computes the assignment (KIP-848). */
   readonly leaderId?: string;
   /** The assignor that the coordinator chose. */

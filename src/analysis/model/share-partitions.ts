@@ -21,6 +21,8 @@ export interface ShareSession {
    * until then.
    */
   knownUntil: number;
+  /** The member ended the session, with a final request or by closing its connection. */
+  isClosed: boolean;
 }
 
 /** Records that were acquired together, and that have since been neither accepted, rejected nor delivered again. */
@@ -32,6 +34,8 @@ export interface Acquisition extends AcquiredRange {
   /** The earliest time at which the lock can expire, in seconds since 1970. */
   readonly lockedUntil: number;
   readonly state: 'acquired' | 'released' | 'expired';
+  /** The exchange in which the broker refused to renew the lock, although it had not expired. */
+  readonly refusedRenewal: Origin | null;
   /** The exchange that showed the state. */
   readonly latest: Origin;
   /** The leader told the share coordinator that the records won't be delivered again. */
@@ -46,6 +50,8 @@ export interface ExpiredLocks {
   latest: Origin;
   /** A record counts each time that its lock expires. */
   records: number;
+  /** Some of them had been delivered before, so they may count more than once. */
+  hasRepeats: boolean;
   /** How many of them were then delivered again, and how many were acknowledged too late. */
   deliveredAgain: number;
   refused: number;
@@ -60,6 +66,8 @@ export interface SharePartition extends ShareEvent {
   isNew: boolean;
   /** The first ShareFetch that the broker served, and its session. */
   firstFetch: { readonly origin: Origin; readonly session: ShareSession } | null;
+  /** The session that last fetched the partition or acknowledged records of it. */
+  latestSession: ShareSession | null;
   /** The lowest offset that was acquired, and the exchange that first acquired it. */
   lowest: { readonly offset: number; readonly origin: Origin } | null;
 }
@@ -85,10 +93,11 @@ export class SharePartitions extends PerClusterStore {
     const { origin } = event;
     const partition = this.#ensure(event);
     if (partition === null) return;
+    partition.latestSession = session;
     for (const range of transfer.acknowledged) {
       this.#update(partition, range, (held) =>
         held.session.memberId === session.memberId && held.state === 'acquired'
-          ? this.#acknowledged(partition, held, range, transfer.acknowledgeError, origin)
+          ? this.#acknowledged(partition, held, range, transfer, origin)
           : held,
       );
     }
@@ -103,6 +112,7 @@ export class SharePartitions extends PerClusterStore {
         lockMillis,
         lockedUntil,
         state: 'acquired',
+        refusedRenewal: null,
         latest: origin,
         isArchived: false,
       });
@@ -121,13 +131,15 @@ export class SharePartitions extends PerClusterStore {
     partition: SharePartition,
     held: Acquisition,
     { type }: AcknowledgedRange,
-    error: number | null,
+    { acknowledgeError: error, acknowledged }: ShareTransfer,
     origin: Origin,
   ): Acquisition | null {
     if (error === INVALID_RECORD_STATE && hasExpired(held, origin)) {
       this.#countExpired(partition, held, origin, 'refused');
       return { ...held, state: 'expired', latest: origin };
     }
+    // With `share.renew.acknowledge.enable=false`, a renewal fails all acknowledgements of the partition, and the locks keep running.
+    if (error === INVALID_RECORD_STATE && acknowledged.some((each) => each.type === 'renewed')) return { ...held, refusedRenewal: origin };
     if (error !== 0) return null;
     if (type === 'renewed') return { ...held, lockedUntil: secondsOf(origin.first) + held.lockMillis / 1000 };
     return type === 'released' && held.deliveryCount >= MIN_DELIVERY_LIMIT ? { ...held, state: 'released', latest: origin } : null;
@@ -149,10 +161,18 @@ export class SharePartitions extends PerClusterStore {
     const { client } = held.origin;
     partition.expiredLocks ??= new Map();
     if (!partition.expiredLocks.has(client) && !this.#budget.take()) return;
-    const locks = partition.expiredLocks.get(client) ?? { first: held, latest: origin, records: 0, deliveredAgain: 0, refused: 0 };
+    const locks = partition.expiredLocks.get(client) ?? {
+      first: held,
+      latest: origin,
+      records: 0,
+      hasRepeats: false,
+      deliveredAgain: 0,
+      refused: 0,
+    };
     partition.expiredLocks.set(client, locks);
     locks.latest = origin;
     locks[effect] += sizeOf(held);
+    locks.hasRepeats ||= held.deliveryCount > 1;
     if (held.state === 'acquired') locks.records += sizeOf(held);
   }
 
@@ -191,6 +211,7 @@ export class SharePartitions extends PerClusterStore {
       expiredLocks: null,
       isNew: false,
       firstFetch: null,
+      latestSession: null,
       lowest: null,
     }));
   }

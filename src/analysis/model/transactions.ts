@@ -115,6 +115,12 @@ export class Transactions extends PerClusterStore {
     return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === origin && isTimedOut);
   }
 
+  /** The transaction that a request names by its producer id and epoch, if it is still kept. */
+  namedBy(origin: Origin, producer: ProducerOfId): Transaction | undefined {
+    const state = this.#ids.get(origin.server, producer.transactionalId);
+    return state && sentIn(state, origin, producer);
+  }
+
   /** If the request that was just read aborted a transaction, or was the first to find it aborted, returns that transaction. */
   abortedAt(origin: Origin): Transaction | null {
     const end = this.#lastEnd;

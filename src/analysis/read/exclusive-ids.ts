@@ -1,7 +1,8 @@
 import { firstError } from '../../protocol/decode/first-error.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import type { Api, Read, Reader } from './reader.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Api, Read, ReadExchange, Reader } from './reader.ts';
 
 /** INVALID_PRODUCER_EPOCH and PRODUCER_FENCED. */
 const fencesProducer = (code: number) => code === 47 || code === 90;
@@ -12,6 +13,7 @@ const byProducer = (request: { transactionalId?: string | null }) => request.tra
 const byMember = (request: { groupInstanceId?: string | null }) => request.groupInstanceId;
 const inGroup = (request: { groupId: string }) => request.groupId;
 const inTransaction = uses<'Produce'>(byProducer);
+const endsTransaction = uses<'EndTxn'>(byProducer);
 
 /** Who uses which `transactional.id` or `group.instance.id`, and who is fenced. */
 export const exclusiveIds: Reader = {
@@ -19,7 +21,7 @@ export const exclusiveIds: Reader = {
   AddPartitionsToTxn: uses<'AddPartitionsToTxn'>((request) => request.v3AndBelowTransactionalId),
   AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
   TxnOffsetCommit: uses<'TxnOffsetCommit'>(byProducer),
-  EndTxn: uses<'EndTxn'>(byProducer),
+  EndTxn: readEndTxn,
   Produce: (exchange, cluster) => exchange.requestOutline?.transactionalId && inTransaction(exchange, cluster),
   JoinGroup: uses<'JoinGroup'>(byMember, inGroup),
   SyncGroup: uses<'SyncGroup'>(byMember, inGroup),
@@ -27,6 +29,19 @@ export const exclusiveIds: Reader = {
   OffsetCommit: uses<'OffsetCommit'>(byMember, inGroup),
   ConsumerGroupHeartbeat: uses<'ConsumerGroupHeartbeat'>((request) => request.instanceId, inGroup),
 };
+
+/**
+ * A job that is restored from a checkpoint commits the transactions of its previous run, with that run's producer id and epoch. If the
+ * coordinator refuses that, the two runs are not rivals.
+ */
+function readEndTxn(exchange: ReadExchange<'EndTxn'>, cluster: Cluster): void {
+  const { origin, request, response } = exchange;
+  const errorCode = response?.errorCode ?? 0;
+  const transaction = request && fencesProducer(errorCode) ? cluster.transactions.namedBy(origin, request) : undefined;
+  if (request?.committed && transaction?.outcome === 'committed')
+    cluster.exclusiveIds.repeatedCommits.set(origin, { origin, errorCode, transaction });
+  else if (transaction === undefined || transaction.client === origin.client) endsTransaction(exchange, cluster);
+}
 
 function uses<Name extends Api>(
   idOf: (request: Bodies[`${Name}Request`]) => string | null | undefined,

@@ -49,20 +49,23 @@ function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['pr
   // A new member raises the group's epoch; a static member that rejoins doesn't.
   const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
   if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
+  // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
+  // partitions (`GroupMetadataManager.canComputeNextTargetAssignment`).
+  const isDeferred = memberEpoch === 0 && !isWithoutRebalance && !changes.givenCount && groups.isEarlierEpoch(origin, groupId, nextEpoch);
   const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
   member.protocol = protocol;
   readResult(groups, member, response?.errorCode, instanceId);
   if (memberEpoch < 0 && !response?.errorCode) groups.ended(member, 'left');
   if (member.end !== null || memberEpoch < 0) return null;
   if (rebalanceTimeoutMs > 0) member.pollIntervalMillis = rebalanceTimeoutMs;
-  readChanges(groups, member, { origin, memberEpoch, isWithoutRebalance }, changes);
+  readChanges(groups, member, { origin, memberEpoch, isWithoutRebalance, isDeferred }, changes);
   return member;
 }
 
 function readChanges(
   groups: Groups,
   member: Member,
-  { origin, memberEpoch, isWithoutRebalance }: { origin: Origin; memberEpoch: number; isWithoutRebalance: boolean },
+  { origin, memberEpoch, ...joining }: { origin: Origin; memberEpoch: number; isWithoutRebalance: boolean; isDeferred: boolean },
   { subscribed, owned, given, givenCount }: Changes,
 ): void {
   const { participants, resubscriptions } = groups;
@@ -77,9 +80,9 @@ function readChanges(
     const { topics, pattern, assignors } = { ...before, ...resubscriptions.get(member) };
     learned({
       member,
-      isNew: memberEpoch === 0,
-      isWithoutRebalance,
-      join: { ...origin, first: (revocation ?? origin).first },
+      isNew: memberEpoch === 0 || before?.isDeferred === true,
+      ...joining,
+      join: { ...origin, first: (before?.isDeferred ? member.origin : (revocation ?? origin)).first },
       revocationMillis: revocation ? elapsed(revocation.last, origin.first) : undefined,
       // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
       topics: pattern && topics?.length === 0 ? undefined : topics,

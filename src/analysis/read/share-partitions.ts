@@ -23,7 +23,8 @@ const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = (
   const lockMillis = response?.acquisitionLockTimeoutMs || Number.NaN;
   for (const transfer of shareTransfersOf(request, response))
     sharePartitions.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer, session, lockMillis);
-  if (request.shareSessionEpoch === FINAL_EPOCH || response?.errorCode !== 0) endSession(connection);
+  if (response?.errorCode !== 0) endSession(connection);
+  else if (request.shareSessionEpoch === FINAL_EPOCH) endSession(connection, true);
 };
 
 /** Where share groups began, and what became of the records that their members acquired. Only rules need this. */
@@ -55,14 +56,20 @@ export const sharePartitions: Reader = {
   },
   gap: (connection) => endSession(connection),
   // The broker releases a member's records when its connection closes (`ShareSessionCache.java`).
-  closed: (_, { at }, connection) => endSession(connection, secondsOf(at)),
+  closed: (_, { at, by }, connection) => endSession(connection, by === 'client', secondsOf(at)),
 };
 
 /** A request with an unexpected epoch begins a new session, or follows requests that the capture lacks. */
 function sessionOf(connection: Session, { memberId, shareSessionEpoch: epoch }: ShareRequest, origin: Origin): ShareSession {
   const known = openSessions.get(connection);
   if (known?.memberId !== memberId || (epoch !== known.nextEpoch && epoch !== FINAL_EPOCH)) endSession(connection);
-  const session = openSessions.get(connection) ?? { memberId, latest: origin, knownUntil: Number.POSITIVE_INFINITY, nextEpoch: 0 };
+  const session = openSessions.get(connection) ?? {
+    memberId,
+    latest: origin,
+    knownUntil: Number.POSITIVE_INFINITY,
+    isClosed: false,
+    nextEpoch: 0,
+  };
   session.latest = origin;
   session.nextEpoch = epoch + 1;
   openSessions.set(connection, session);
@@ -70,8 +77,10 @@ function sessionOf(connection: Session, { memberId, shareSessionEpoch: epoch }: 
 }
 
 /** Without a time, the session is known only until its latest request. */
-function endSession(connection: Session, time?: number): void {
+function endSession(connection: Session, isByMember = false, time?: number): void {
   const session = openSessions.get(connection);
-  if (session !== undefined) session.knownUntil = time ?? secondsOf(session.latest.first);
+  if (session === undefined) return;
+  session.knownUntil = time ?? secondsOf(session.latest.first);
+  session.isClosed = isByMember;
   openSessions.delete(connection);
 }

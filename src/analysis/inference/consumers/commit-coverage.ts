@@ -1,10 +1,14 @@
-import { indexed, lastWhere, type NonEmpty } from '../../../base/collections.ts';
-import { elapsed } from '../../../origin/instants.ts';
+import { indexed, interned, lastWhere, type NonEmpty } from '../../../base/collections.ts';
+import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { IDLE_MILLIS } from '../../../origin/timings.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { assignedPartitions } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
+import type { Partition } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import type { Participant } from '../../model/participants.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
 import { wouldShow } from '../coverage.ts';
@@ -21,12 +25,24 @@ const SEARCH_STEPS = 32;
  */
 export function confirmedUntil(cluster: Cluster, lag: CommittedOffset, owner: Member | null): number {
   const { seen } = lag.committed;
-  if (owner === null || seen === null || secondsOf(owner.steadySince) > secondsOf(seen)) return secondsAt(seen);
+  if (owner === null || seen === null || !hasOwnedSince(cluster, lag, owner, seen)) return secondsAt(seen);
   // With transactions, the producer commits the offsets, on a connection of its own.
   const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
   const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
   const times = Array.from({ length: SEARCH_STEPS }, (_, step) => to - ((to - from) * (SEARCH_STEPS - 1 - step)) / SEARCH_STEPS);
   return lastWhere(times, (time) => places.every((place) => wouldShow(cluster, place, seen, instantAt(time)))) ?? from;
+}
+
+const participantsByMember = derived((cluster) => indexed(cluster.groups.participants.all(), ({ member }) => member));
+const assignments = derived(() => new Map<Participant, ReadonlySet<Partition>>());
+
+/** Whether a member has had a partition since a time, on one connection. An incremental rebalance leaves a member most of its partitions. */
+function hasOwnedSince(cluster: Cluster, { member, partition }: CommittedOffset, owner: Member, since: PacketPosition): boolean {
+  if (secondsOf(owner.steadySince) <= secondsOf(since)) return true;
+  if (member !== owner || secondsOf(owner.connectedSince) > secondsOf(since)) return false;
+  const keeps = (each: Participant) =>
+    interned(assignments(cluster), each, () => new Set(assignedPartitions(cluster, each))).has(partition);
+  return (participantsByMember(cluster).get(owner) ?? []).every((each) => !isAfter(each.origin.last, since) || keeps(each));
 }
 
 /** Whether the capture would show further requests of the consumer. They also vanish from a capture when its coordinator moves or stops. */

@@ -6,7 +6,7 @@ import type { Topic } from '../../entities/topics.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
+import { secondsAt, secondsOf } from '../../model/series.ts';
 import { wouldShow } from '../coverage.ts';
 import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
 import {
@@ -203,7 +203,7 @@ function pastStall(cluster: Cluster, committedOffset: CommittedOffset): Partitio
   const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
   const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.last));
   if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(committedOffset, whole)) return null;
-  const isCovered = isOneMember && wouldShow(cluster, endedBy, instantAt(from), endedBy.last);
+  const isCovered = isOneMember && wouldShow(cluster, endedBy, confirmed, endedBy.last);
   const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
   return span && { ...span, committedOffset, offset, state: 'resumed' };
 }

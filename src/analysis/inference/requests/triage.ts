@@ -16,6 +16,7 @@ import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
+import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
@@ -90,7 +91,7 @@ export interface ReportableError {
 export const reportedErrors = derived((cluster): ReportableError[] =>
   inOrder([...failuresOf(cluster)]).flatMap((failure) => {
     const causingChange = causingChanges(cluster).get(failure);
-    const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictOn(failure) : 'harmful';
+    const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictInContext(cluster, failure) : 'harmful';
     if (verdict === 'routine' || (causingChange === undefined && isForAwaitedInternalTopic(cluster, failure))) return [];
     return {
       failure,
@@ -101,7 +102,16 @@ export const reportedErrors = derived((cluster): ReportableError[] =>
   }),
 );
 
-function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): 'routine' | 'notable' | 'harmful' {
+type Verdict = 'routine' | 'notable' | 'harmful';
+
+function verdictInContext(cluster: Cluster, failure: Failure): Verdict {
+  // The rule `clients-fenced` reports these.
+  if ([failure.origin, failure.latest].every((origin) => cluster.exclusiveIds.repeatedCommits.has(origin))) return 'routine';
+  const verdict = verdictOn(failure);
+  return verdict === 'routine' && isAfterSessionTimeout(cluster, failure) ? 'notable' : verdict;
+}
+
+function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): Verdict {
   const { apiKey } = origin;
   if (code === THROTTLED) return 'notable';
   if (apiKey === FETCH && fetchErrors.has(code)) return 'routine';

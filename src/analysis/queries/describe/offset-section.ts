@@ -81,6 +81,10 @@ export function offsetSection(
       facts: [
         markers > 0 &&
           message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes'} ${say.counted(markers, 'transaction marker')}, which no application receives`,
+        !isShared &&
+          all.every(({ position }) => position === undefined) &&
+          rows.some(({ lastRecord }) => lastRecord !== null) &&
+          message`without commits, the capture shows what was fetched, but not whether the application keeps up with it`,
         ...offsetSentences(
           facts,
           positions.filter(({ origin }) => readers.has(origin.client)),

@@ -24,6 +24,10 @@ export const beganAtEnd: Rule = {
   docs: {
     title: 'Consumer began at the end of the log',
     what: "A consumer's group had no committed offset, or a share group was new, so reading began at the end of the log. The earlier records are not read.",
+    causes: [
+      'The consumer has auto.offset.reset=latest, or the share group has share.auto.offset.reset=latest. Both are defaults.',
+      'The application seeks to the end.',
+    ],
     routineWhen: 'The application wants only new records.',
     action:
       'If the group needs the older records and can process the newer ones twice, stop it. ' +
@@ -64,8 +68,9 @@ function describe(starts: NonEmpty<GroupStart>): Finding {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
     text: [
       message`${fullNames(starts)} had no committed offset in ${say.partitions(partitions)}`,
-      message`reading began at the end of the log, as it does with auto.offset.reset=latest, so the earlier records were skipped`,
+      message`reading began at the end of the log, so the earlier records were skipped`,
     ],
+    probableCause: message`the consumer has auto.offset.reset=latest`,
     about,
     ...spanOf(origins.map(({ last }) => last)),
     resource: topic,
@@ -116,16 +121,19 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
   const where = hasOneOffset ? message`offset ${starts[0].offset}, the end of the log` : message`the end of the log`;
   const skipped = sumOf(starts, ({ offset, partition }) => offset - (partition.log?.logStartOffset ?? 0));
   const [isLatest, hadRecords] = [starts.every((each) => each.isLatest), starts.some((each) => each.hadRecords)];
-  const probably = isLatest || starts.every(({ isCertain }) => isCertain) ? message`` : message`probably `;
+  const isCertain = isLatest || starts.every((each) => each.isCertain);
+  const did = !isCertain ? 'was not seen to read the earlier records' : hadRecords ? 'skipped the existing records' : 'began at the end';
+  const records = message`up to ${say.counted(skipped, 'earlier record')}${starts.length > 1 ? ' in total' : ''}`;
   return findingFrom(origins, {
-    title: message`share ${say.group(group)} ${probably}${hadRecords ? 'skipped the existing records' : 'began at the end'} of ${say.topic(topic)}`,
+    title: message`share ${say.group(group)} ${did} of ${say.topic(topic)}`,
     text: [
       message`share ${say.group(group)} was new in ${say.partitions(starts.map(({ partition }) => partition))}`,
-      message`it ${probably}began at ${where}, and so skipped up to ${say.counted(skipped, 'earlier record')}${starts.length > 1 ? ' in total' : ''}`,
-      isLatest
-        ? message`its ${say.configKey(RESET_KEY)} is latest`
-        : message`the capture lacks its ${say.configKey(RESET_KEY)}, whose default is latest`,
+      isCertain
+        ? message`it began at ${where}, and so skipped ${records}`
+        : message`its members in the capture began at ${where}, and missed ${records}`,
+      isLatest && message`its ${say.configKey(RESET_KEY)} is latest`,
     ],
+    probableCause: !isLatest && message`its ${say.configKey(RESET_KEY)}, which the capture lacks, has the default value latest`,
     about: { groups: [group], topics: [topic], configKeys: [RESET_KEY] },
     resource: topic,
     last: spanOf(starts.map(({ shownBy }) => shownBy)).last,

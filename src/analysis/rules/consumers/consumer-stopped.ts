@@ -39,6 +39,11 @@ export const consumerStopped: Rule = {
     what:
       "A group's committed offset in a partition did not advance for much longer than usual, although records were waiting. " +
       'The finding is only a notice if the capture is too short to tell a hang from a slow poll, a deployment or a scheduled job.',
+    causes: [
+      'The application hangs, or was stopped.',
+      'The application paused the partition, and did not resume it.',
+      "The client's request timeout is shorter than its maximum fetch wait, so it gives up each Fetch.",
+    ],
     routineWhen: 'The application was stopped or paused on purpose.',
     action:
       'If the group has no members, start the application. If the member still sends heartbeats, take a thread dump. ' +
@@ -65,7 +70,7 @@ export const consumerStopped: Rule = {
 /** A sentence on why the capture can't show that the stall is a problem; null if it can. */
 function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
   const { state, usualSeconds, owner, isFetching, committedOffset } = stall;
-  if (delayOf(stall) !== null) return message`the delay may be intended, as it is in a retry topic`;
+  if (delayOf(stall) !== null) return message`the capture cannot tell whether the delay is intended, as it is in a retry topic`;
   if (state === 'resumed')
     return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
   if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
@@ -172,8 +177,8 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
       whatConsumerDid(cluster, stall, members),
       abandoned &&
         message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
-      abandoned && message`its request timeout is probably shorter than its maximum fetch wait`,
     ],
+    probableCause: abandoned && message`its request timeout is shorter than its maximum fetch wait`,
     doubt: doubtOf(cluster, stall),
     about: { groups: [group], topics, clients: [...origins, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
     count: records,
@@ -215,7 +220,11 @@ function whatConsumerDid(
   { state, owner, committedOffset, isFetching, from, to }: CommitStall,
   members: readonly Member[],
 ): Message | null {
-  if (state === 'resumed') return message`then the group resumed`;
+  if (state === 'resumed') {
+    const resumedAt = secondsAt(committedOffset.pause?.endedBy.last);
+    if (!isMuchShorter({ from, to }, { from, to: resumedAt })) return message`then the group resumed`;
+    return message`the group resumed at an unknown time within the next ${say.duration((resumedAt - to) * 1000)}`;
+  }
   const names = say.listed(members.map((member) => memberName(cluster, member)));
   const who = owner ? names : committedOffset.committer && say.client(committedOffset.committer.client);
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;

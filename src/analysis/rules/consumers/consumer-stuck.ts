@@ -35,7 +35,12 @@ export const consumerStuck: Rule = {
   code: 'consumer-stuck',
   docs: {
     title: 'Consumer stuck at one offset',
-    what: 'A consumer fetches the same offset again and again. Usually it fails on one record, and then seeks back or restarts.',
+    what: 'A consumer fetches the same offset again and again.',
+    causes: [
+      'The application fails on one record, and then seeks back or restarts.',
+      'A system that the application writes to is unavailable, and the application retries.',
+      'Each rebalance sends the consumer back to its committed offset.',
+    ],
     routineWhen: 'The consumer retries a few times and then moves on.',
     action:
       "Look for that offset in the consumer's log. Fix the handler, or send the record to a dead letter topic. " +
@@ -148,8 +153,8 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
       message`${reads}${isOver ? ', and then moved on' : ''}`,
       !isOver && waiting > 1 && message`there are ${say.counted(waiting, 'record')} waiting`,
       others > 0 && message`the same happened in ${say.counted(others, 'other partition')}`,
-      mayFail && message`the application probably ${isPast ? 'failed' : 'fails'} on a record`,
     ],
+    probableCause: mayFail && message`the application ${isPast ? 'failed' : 'fails'} on a record`,
     about,
     count,
     ...spanOf(same),

@@ -1,11 +1,12 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { compareTimes, elapsed } from '../../../origin/instants.ts';
+import { compareTimes } from '../../../origin/instants.ts';
 import { sizeOf } from '../../../protocol/decode/shares.ts';
 import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
+import { secondsAt, secondsOf } from '../../model/series.ts';
 import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/share-partitions.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
@@ -13,7 +14,7 @@ const LIMIT_KEY = 'share.delivery.count.limit';
 /** `ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT` */
 const DEFAULT_LIMIT = 5;
 /** A member that keeps fetching would have got a released record again within this time. */
-const REDELIVERY_MILLIS = 2000;
+const REDELIVERY_SECONDS = 2;
 
 export const deliveryLimitReached: Rule = {
   code: 'delivery-limit-reached',
@@ -22,6 +23,11 @@ export const deliveryLimitReached: Rule = {
     what:
       'Records were delivered to a share group as often as share.delivery.count.limit allows, and were not accepted. ' +
       'The broker does not deliver them to that group again, and no request fails.',
+    causes: [
+      'The application fails on the record, and releases it.',
+      'The record crashes each member that gets it. The broker releases the records of a member whose connection closes.',
+      'Processing takes longer than share.record.lock.duration.ms.',
+    ],
     routineWhen: 'The application relies on the limit to discard records that it cannot process.',
     action:
       'Read the records at these offsets with an ordinary consumer, as long as the topic retains them. ' +
@@ -41,8 +47,8 @@ export const deliveryLimitReached: Rule = {
 interface Discarded {
   readonly share: SharePartition;
   readonly acquisition: Acquisition;
-  /** How the last delivery ended; `acquired` if the member never acknowledged it, but its lock is not known to have expired. */
-  readonly outcome: Acquisition['state'];
+  /** How the last delivery ended: `closed` with the member's share session, or `acquired` if the capture doesn't show how. */
+  readonly outcome: Acquisition['state'] | 'closed';
   /** What shows the limit: the group's config, the broker's request that archives the records, or only the broker's default. */
   readonly knownFrom: 'config' | 'archived' | 'default';
 }
@@ -51,16 +57,26 @@ const deliveriesByGroup = derived((cluster) => indexed(shareDeliveriesIn(cluster
 
 function atLimit(cluster: Cluster, share: SharePartition, acquisition: Acquisition): Discarded | null {
   const { deliveryCount, isArchived, session, latest } = acquisition;
-  const outcome = acquisition.state === 'acquired' && hasExpired(acquisition, session.latest) ? 'expired' : acquisition.state;
+  const outcome = outcomeOf(acquisition);
   if (deliveryCount < MIN_DELIVERY_LIMIT || (outcome === 'acquired' && !isArchived)) return null;
   const limit = groupConfigAt(cluster, share, LIMIT_KEY, latest.first);
   if (limit !== null) return deliveryCount >= Number(limit) ? { share, acquisition, outcome, knownFrom: 'config' } : null;
   const isAtDefault = deliveryCount === defaultLimit(cluster, acquisition);
   // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
   if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, acquisition, outcome, knownFrom: 'archived' } : null;
-  if (!isAtDefault || !(elapsed(latest.last, session.latest.first) >= REDELIVERY_MILLIS)) return null;
+  const releasedAt = outcome === 'closed' ? session.knownUntil : secondsOf(latest.last);
+  const fetchedAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.latest.first));
+  if (!isAtDefault || !(fetchedAt - releasedAt >= REDELIVERY_SECONDS)) return null;
   const highest = maxOf(deliveriesByGroup(cluster).get(share.group) ?? [], (each) => each.highestDeliveryCount);
   return highest === deliveryCount ? { share, acquisition, outcome, knownFrom: 'default' } : null;
+}
+
+/** The broker releases the records of a session that ends (`SharePartition.releaseAcquiredRecords`). */
+function outcomeOf(acquisition: Acquisition): Discarded['outcome'] {
+  const { state, session } = acquisition;
+  if (state !== 'acquired') return state;
+  if (hasExpired(acquisition, session.latest)) return 'expired';
+  return session.isClosed ? 'closed' : state;
 }
 
 function defaultLimit({ configs }: Cluster, { origin: { server, first } }: Acquisition): number {
@@ -78,7 +94,7 @@ function describe(all: NonEmpty<Discarded>): Finding {
   const expired = all.filter(({ outcome }) => outcome === 'expired');
   const origins = all.flatMap(({ acquisition }) => [acquisition.origin, acquisition.latest]);
   return findingFrom(origins, {
-    title: message`${say.counted(records, 'record')} of ${say.topic(topic)} ${isCertain ? '' : 'probably '}reached the delivery limit of share ${say.group(group)}`,
+    title: message`${say.counted(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [
       message`in ${say.topic(topic)}, ${say.listed(all.map(({ share, acquisition }) => offsetsIn(share, acquisition)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
       message`on the last delivery, ${say.listed(all.map((each) => outcomeText(each, isOne)))}`,
@@ -99,5 +115,6 @@ function describe(all: NonEmpty<Discarded>): Finding {
 function outcomeText({ acquisition, outcome }: Discarded, isOne: boolean): Message {
   const client = say.client(acquisition.origin.client);
   if (outcome === 'released') return message`${client} released ${isOne ? 'it' : 'them'}`;
+  if (outcome === 'closed') return message`${client} ended its share session without acknowledging ${isOne ? 'it' : 'them'}`;
   return outcome === 'expired' ? message`the lock of ${client} expired` : message`the capture shows no acknowledgement by ${client}`;
 }

@@ -22,9 +22,11 @@ export const fetchSessionsLost: Rule = {
   code: 'fetch-sessions-lost',
   docs: {
     title: 'Fetch sessions lost',
-    what:
-      'Clients keep losing their fetch sessions (KIP-227). Usually the broker evicts them because its session cache is full. ' +
-      'Each loss costs a full Fetch, but no records are lost.',
+    what: 'Clients keep losing their fetch sessions (KIP-227). Each loss costs a full Fetch, but no records are lost.',
+    causes: [
+      "The broker's session cache is full, because it has too many clients or one that opens a session with each Fetch.",
+      'With INVALID_FETCH_SESSION_EPOCH, Fetch requests were repeated or arrived out of order.',
+    ],
     routineWhen: 'A session is lost once, after a broker restart or a long pause of the consumer.',
     action:
       'If a client opens a new session with each Fetch, upgrade that client. ' +
@@ -48,8 +50,9 @@ export const fetchSessionsLost: Rule = {
           title: message`${say.clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
           text: [
             message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(cluster, first.origin.server)}, and lost a fetch session each time`,
-            isEviction ? evictionCause(leaking) : message`this error means that Fetch requests were repeated or arrived out of order`,
+            !isEviction && message`the requests did not have the session epoch that the broker expected`,
           ],
+          probableCause: isEviction && evictionCause(leaking),
           about: { brokers: [broker], servers, clients: [...clients, ...leaking.map(clientOf)], errors: [errorCode] },
           showValuesOf: isEviction ? ['max.incremental.fetch.session.cache.slots'] : [],
           count,
@@ -72,6 +75,6 @@ function leakingAmong(fetchers: readonly Fetcher[]): Fetcher[] {
 
 function evictionCause(leaking: readonly Fetcher[]): Message {
   return leaking.length === 0
-    ? message`the broker's session cache is probably full`
-    : message`the sessions were probably evicted by ${say.clients(leaking.map(clientOf))}, which opened ${say.counted(countOpened(leaking), 'session')} and never used one again`;
+    ? message`the broker's session cache is full`
+    : message`the sessions were evicted by ${say.clients(leaking.map(clientOf))}, which opened ${say.counted(countOpened(leaking), 'session')} and never used one again`;
 }

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { isAfter } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -9,7 +9,7 @@ import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
-import { grewAt } from '../../inference/consumers/consumers.ts';
+import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, startsIn } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
@@ -29,6 +29,11 @@ export const fetchingStopped: Rule = {
   docs: {
     title: 'Consumer stopped fetching',
     what: 'A consumer stayed connected, but stopped fetching a partition that kept growing. The capture has no commits of this consumer.',
+    causes: [
+      'The application hangs.',
+      'The application has fallen behind, and is still processing records that it fetched earlier, as with a rate limit in Spark.',
+      'The application paused the partition, and did not resume it.',
+    ],
     routineWhen:
       'The consumer paused the partition on purpose, has read all that it wanted, or lost the partition to a consumer outside the capture.',
     action: 'Take a thread dump of the application. If the consumer still fetches other partitions, look for a pause() without a resume().',
@@ -42,13 +47,17 @@ export const fetchingStopped: Rule = {
   },
 };
 
+/** A consumer that was not keeping up stops fetching whenever its buffer is full, so only a long stop counts. */
+function wasKeepingUp({ catchUps }: FetchPosition): boolean {
+  return catchUps > MIN_INTERVALS;
+}
+
 function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
-  const { origin, partition, deliveredTo, catchUps, longestPauseMillis } = position;
+  const { origin, partition, deliveredTo, longestPauseMillis } = position;
   const lastRead = position.behind?.seen;
-  const allowedSeconds = Math.max(MIN_STALL_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
+  const allowedSeconds = Math.max(wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
   if (!lastRead || secondsAt(cluster.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
-  // A consumer with a backlog stops fetching whenever its buffer is full.
-  if (catchUps <= MIN_INTERVALS || position.wait !== null || position.errorCode !== 0) return null;
+  if (position.wait !== null || position.errorCode !== 0) return null;
 
   const end = partition.log?.highWatermark;
   if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
@@ -79,7 +88,8 @@ function mayBeReassigned(cluster: Cluster, { group, partition }: FetchPosition, 
 }
 
 function describe(stops: NonEmpty<Stop>): Finding {
-  const [{ position, from, to }] = stops;
+  const [{ position }] = stops;
+  const [from, to] = [stops.reduce((earliest, stop) => Math.min(earliest, stop.from), Infinity), maxOf(stops, (stop) => stop.to)];
   const { client } = position.origin;
   const { topic } = position;
   const partitions = stops.map((stop) => stop.position.partition);
@@ -90,7 +100,9 @@ function describe(stops: NonEmpty<Stop>): Finding {
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
       message`in the following ${say.duration((to - from) * 1000)}, ${say.counted(records, 'record')} arrived that it did not read`,
     ],
-    doubt: message`the capture cannot tell a hang from a pause or a reassignment`,
+    doubt: stops.every((stop) => wasKeepingUp(stop.position))
+      ? message`the capture cannot tell a hang from a pause or a reassignment`
+      : message`without commits, the capture cannot tell whether it is still processing the records that it fetched earlier`,
     about: { ...aboutConsumers([position]), topics: [topic] },
     count: records,
     first: position.behind?.seen ?? null,

@@ -13,7 +13,7 @@ import * as say from '../../findings/say.ts';
 import { lagsOfReader } from '../../inference/consumers/readers.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
+import { byTime, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { growingShareLags } from './shared/share-lag.ts';
 import { shortName } from './shared/wording.ts';
@@ -51,6 +51,10 @@ export const lagGrowing: Rule = {
       'A group or a consumer reads a topic more slowly than the topic is written, so its lag keeps growing. ' +
       'Lag is measured at each commit, or at each Fetch if the capture has no commits. ' +
       'For a share group, it is the lag that the broker reports.',
+    causes: [
+      'The application processes records too slowly, or has too few consumers.',
+      'A rate limit in the application is lower than the rate of the producers.',
+    ],
     routineWhen: 'A batch job writes a burst of records, and the consumers catch up afterwards.',
     action: 'Speed up the processing, or add consumers up to one for each partition. Do so before retention deletes unread records.',
   },
@@ -122,10 +126,19 @@ function* byFetches(cluster: Cluster): Generator<TopicLag> {
     const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfReader(cluster, position).some(({ commits }) => commits > 0))) continue;
-    const newest = new Map(same.map((position) => [position.partition, position]));
-    const partitions = [...newest.values()].map(({ partition, behind }) => ({ log: partition.log, lag: behind?.points() ?? [] }));
+    // A consumer has another position in a partition after each change of its leader.
+    const partitions = grouped(same, ({ partition }) => partition).map((all) => ({
+      log: all[0].partition.log,
+      lag: all.flatMap(lagAtFetches).sort(byTime),
+    }));
     yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
   }
+}
+
+/** The lag at each response with records. It was 0 before, if the first response had none. */
+function lagAtFetches({ origin, behind }: FetchPosition): Point[] {
+  const [points, time] = [behind?.points() ?? [], secondsOf(origin.last)];
+  return time < (points[0]?.time ?? time) ? [{ time, value: 0 }, ...points] : points;
 }
 
 /** Splits positions by process. Connections that read the same partition at the same time are processes that share a client id. */
@@ -164,7 +177,7 @@ function describe(topicLag: TopicLag, growth: Growth): Finding {
     title,
     text: [
       message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
-      message`in that time, producers wrote ${say.counted(produced, 'record')}`,
+      message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.counted(produced, 'record')}`,
       partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
       end && message`${recovery(end)} ${say.duration((end.time - peak.time) * 1000)} later`,
       (end ? !isRecovering : isRecovering) && message`the lag has since ${end ? 'risen' : 'fallen'} to ${say.number(latest.value)}`,

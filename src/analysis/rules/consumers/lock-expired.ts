@@ -5,10 +5,12 @@ import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { type ExpiredLocks, INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
-import { offsetsIn, shareApis } from './shared/share-groups.ts';
+import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
 const LOCK_KEY = 'share.record.lock.duration.ms';
+const RENEW_KEY = 'share.renew.acknowledge.enable';
 
 export const lockExpired: Rule = {
   code: 'lock-expired',
@@ -17,6 +19,11 @@ export const lockExpired: Rule = {
     what:
       'A member of a share group did not acknowledge records before their acquisition lock expired. ' +
       'The broker then delivers them again, so they may be processed twice. Each expiry counts towards the delivery limit.',
+    causes: [
+      'A member takes more records than it can process while the lock lasts.',
+      'A member hangs.',
+      `The application renews its locks, but the group has ${RENEW_KEY}=false.`,
+    ],
     routineWhen: 'A member hung once, and processing a record twice does no harm.',
     action:
       'Let a member take fewer records at a time (max.poll.records, with share.acquire.mode=record_limit). ' +
@@ -29,11 +36,15 @@ export const lockExpired: Rule = {
     const lateErrors = failuresOf(cluster).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = indexed(lateErrors, ({ topic }) => topic);
     for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial]))
-      yield describe(expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
+      yield describe(cluster, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };
 
-function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>, errors: readonly Failure[]): Finding {
+function describe(
+  cluster: Cluster,
+  expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>,
+  errors: readonly Failure[],
+): Finding {
   const [{ first, share }] = expiries;
   const { group, topic } = share;
   const origins = expiries.map((each) => each.first.origin);
@@ -41,20 +52,27 @@ function describe(expiries: NonEmpty<ExpiredLocks & { readonly share: ShareParti
   const records = sumOf(expiries, (each) => each.records);
   const again = sumOf(expiries, (each) => each.deliveredAgain);
   const refused = sumOf(expiries, (each) => each.refused);
+  const upTo = expiries.some(({ hasRepeats }) => hasRepeats) ? 'up to ' : '';
+  const { refusedRenewal } = first;
+  const mayRenew = refusedRenewal && groupConfigAt(cluster, share, RENEW_KEY, refusedRenewal.first);
+  const isDisabled = message`${say.configKey(RENEW_KEY)} is false for the group`;
+  const ownErrors = errors.filter(({ origin }) => (refused > 0 || refusedRenewal !== null) && clients.includes(origin.client));
   return findingFrom(origins, {
     title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
     text: [
-      message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${say.counted(records, 'record')} of ${say.topic(topic)} before the lock expired`,
-      again > 0 && message`the broker delivered ${say.number(again)} of them again`,
-      refused > 0 && message`it refused the late acknowledgement of ${say.counted(refused, 'record')}`,
+      message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${upTo}${say.counted(records, 'record')} of ${say.topic(topic)} before the lock expired`,
+      again > 0 && message`the broker delivered ${upTo}${say.number(again)} of them again`,
+      refused > 0 && message`it refused the late acknowledgement of ${upTo}${say.counted(refused, 'record')}`,
       message`the first lock to expire was on ${offsetsIn(share, first)}, and lasted ${say.duration(first.lockMillis)} (${say.configKey(LOCK_KEY)})`,
+      refusedRenewal && message`the broker had refused to renew it${mayRenew === 'false' ? message`, because ${isDisabled}` : ''}`,
     ],
-    about: { groups: [group], topics: [topic], configKeys: [LOCK_KEY] },
+    probableCause: refusedRenewal && mayRenew === null && isDisabled,
+    about: { groups: [group], topics: [topic], configKeys: refusedRenewal ? [LOCK_KEY, RENEW_KEY] : [LOCK_KEY] },
     count: records,
     last: spanOf(expiries.map(({ latest }) => latest)).last,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
     harm: { kind: 'failed', count: records },
-    subjects: [...expiries.map((each) => each.share), ...errors.filter(({ origin }) => refused > 0 && clients.includes(origin.client))],
+    subjects: [...expiries.map((each) => each.share), ...ownErrors],
   });
 }

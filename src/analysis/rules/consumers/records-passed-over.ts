@@ -27,16 +27,18 @@ export const recordsPassedOver: Rule = {
   code: 'records-passed-over',
   docs: {
     title: 'Offset out of range',
-    what:
-      'A consumer fetched an offset that the broker does not have, and got OFFSET_OUT_OF_RANGE. ' +
-      'Usually retention deleted the records before the consumer read them.',
+    what: 'A consumer fetched an offset that the broker does not have, and got OFFSET_OUT_OF_RANGE.',
+    causes: [
+      'Retention deleted the records before the consumer read them.',
+      'The topic was recreated, or a new leader truncated the log.',
+      'The application stored an offset of another cluster.',
+    ],
     routineWhen: 'The records were purged on purpose, or the topic was recreated on purpose.',
     action:
       'Speed up the consumer, or raise the retention if the disks have room. ' +
       'With auto.offset.reset=latest, the consumer also skipped the records that are left. ' +
       "If it can process records twice, stop the group and reset that partition's offset to the earliest. " +
-      'An offset beyond the end of the log comes from another cluster, or from an earlier topic of that name. ' +
-      'Correct such an offset where the application stores it.',
+      'Correct an offset beyond the end of the log where the application stores it.',
   },
   causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
   *find(cluster) {
@@ -78,6 +80,7 @@ function describe(jumps: NonEmpty<Jump>): Finding {
   return findingFrom(origins, {
     title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
     text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
+    probableCause: jumps.every(isToEnd) && message`the consumer has auto.offset.reset=latest`,
     about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
     ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
     resource: topic,
@@ -87,16 +90,17 @@ function describe(jumps: NonEmpty<Jump>): Finding {
   });
 }
 
+function isToEnd({ kind, to, logStart, logEnd }: Jump): boolean {
+  return kind === 'forward' && logStart >= 0 && to > logStart && to >= logEnd;
+}
+
 function reasons(jumps: NonEmpty<Jump>): Sentences {
   const [{ kind, from, to, logStart, logEnd }] = jumps;
   switch (kind) {
     case 'forward':
       return reasonsForSkipping(jumps);
     case 'back':
-      return [
-        message`offset ${from} was beyond the end of the log, as happens after a topic is recreated or truncated`,
-        message`the client went back to offset ${to}`,
-      ];
+      return [message`offset ${from} was beyond the end of the log`, message`the client went back to offset ${to}`];
     case 'beyond':
       return [message`offset ${from} is beyond the end of the log, which is at ${logEnd}`, message`the capture shows no reset`];
     case 'unknown':
@@ -114,6 +118,6 @@ function reasonsForSkipping(jumps: NonEmpty<Jump>): Sentences {
   if (kept === 0) return [message`the records were deleted before the client read them`, message`it continued at the log start offset`];
   return [
     message`of these, ${say.number(deleted)} had been deleted`,
-    message`the client jumped over ${say.number(kept)} more that were still in the log, probably because of auto.offset.reset=latest`,
+    message`the client jumped over ${say.number(kept)} more that were still in the log`,
   ];
 }

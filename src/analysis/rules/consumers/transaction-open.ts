@@ -36,6 +36,11 @@ export const transactionOpen: Rule = {
     what:
       'An open transaction holds back the last stable offset of a partition. ' +
       'Consumers with isolation.level=read_committed get no records beyond that offset, whichever producer wrote them.',
+    causes: [
+      'The producer hangs or has crashed, and transaction.timeout.ms has not expired yet.',
+      'The producer commits rarely.',
+      'The transaction is hanging: the partition has records of a transaction that the coordinator does not know (KIP-664).',
+    ],
     routineWhen: 'The producer commits at long intervals by design, such as at the checkpoints of a stream processor.',
     action:
       "First check that the application can send the transaction's records again. " +
@@ -113,17 +118,18 @@ function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
   const isPast = wait.isOver || elapsed(wait.until.last, cluster.capture.end) >= MIN_MILLIS;
   const isOpen = message`${isPast ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
   const is = isPast ? 'was' : 'is';
-  const unread = say.counted(records, 'record');
+  // Offsets also count transaction markers.
+  const unread = message`up to ${say.counted(records, 'record')}`;
   return {
     title: message`an open transaction ${isPast ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
     text: [
       message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
-      name && !isOwnerCertain && message`it ${is} probably ${name}`,
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
       message`with read_committed, ${fullNames(consumers)} ${isPast ? 'could not' : 'cannot'} read ${unread}${wait.isOver ? ' until the transaction ended' : ''}`,
       isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
       isRegular(wait) && message`a different transaction took at least ${say.duration(wait.otherMillis)}`,
     ],
+    probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
     doubt: isRegular(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
     about: { topics: [topic], clients, groups },
     count: records,

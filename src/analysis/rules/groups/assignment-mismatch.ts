@@ -30,6 +30,7 @@ export const assignmentMismatch: Rule = {
   docs: {
     title: 'Assignment does not match subscriptions',
     what: "The members of a group subscribe to different topics, and the leader's assignor ignored that. Nobody reads some of the partitions.",
+    causes: ['Different applications use the same group.id.'],
     routineWhen: 'A deployment that changes the subscription is in progress.',
     action:
       "First copy the old group's offsets to a new group. Without them, auto.offset.reset decides where the new group begins. " +

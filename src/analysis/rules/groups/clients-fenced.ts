@@ -1,10 +1,12 @@
-import { grouped, sumOf, unique } from '../../../base/collections.ts';
+import { grouped, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
+import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
 import { fencingsOf } from '../../entities/groups.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { RepeatedCommit } from '../../model/exclusive-ids.ts';
 
 /** With this error the coordinator refuses the newcomer, and the first client keeps the id (KIP-848). */
 const UNRELEASED_INSTANCE_ID = 111;
@@ -13,7 +15,13 @@ export const clientsFenced: Rule = {
   code: 'clients-fenced',
   docs: {
     title: 'Fenced producer or static member',
-    what: 'Several clients use the same transactional.id or group.instance.id. Only one client may use it at a time, so the broker fences the others.',
+    what:
+      'Only one client may use a transactional.id or group.instance.id at a time, so the broker fences the others. ' +
+      'The finding is only a notice if the refused request repeated a commit that had succeeded.',
+    causes: [
+      'Several instances of an application are configured with the same id.',
+      'A job that is restored from a checkpoint or savepoint, as in Flink, commits the transactions of its previous run again.',
+    ],
     routineWhen: 'It happens once, when a new instance replaces one that is still shutting down.',
     action: 'Give each instance an id of its own, or stop the duplicate.',
   },
@@ -45,5 +53,29 @@ export const clientsFenced: Rule = {
         subjects: fenced,
       };
     }
+    const repeats = [...cluster.exclusiveIds.repeatedCommits.values()];
+    for (const same of grouped(repeats, ({ origin }) => [origin.client.host, clusterIdOf(cluster, origin.server)]))
+      yield describeRepeats(same);
   },
 };
+
+function describeRepeats(repeats: NonEmpty<RepeatedCommit>): Finding {
+  const [{ origin, transaction }] = repeats;
+  const origins = repeats.map((each) => each.origin);
+  const clients = unique(origins, ({ client }) => client);
+  const errors = unique(repeats, ({ errorCode }) => errorCode);
+  const others = unique(repeats, (each) => each.transaction).length - 1;
+  const ago = say.duration(elapsed(transaction.ended, origin.first));
+  return findingFrom(origins, {
+    title: message`${say.counted(repeats.length, 'repeated commit')} got ${say.listed(errors.map(say.error))}, but the records were already committed`,
+    text: [
+      message`${say.clientOnHost(origin.client)} repeated the commit of transactional.id ${say.quoted(transaction.producer.transactionalId)} with an old producer epoch`,
+      message`${say.client(transaction.client)} had committed that transaction ${ago} earlier`,
+      others > 0 && message`the same happened to ${say.counted(others, 'other transaction')}`,
+    ],
+    probableCause: transaction.client !== origin.client && message`a job was restored from a checkpoint or savepoint`,
+    action: 'The refusal loses no records. If the application fails on it, check how its connector handles the error after a restore.',
+    about: { clients: [...clients, transaction.client], errors },
+    evidence: { view: 'lines', apis: apiKeysOf('EndTxn'), errors, clients },
+  });
+}

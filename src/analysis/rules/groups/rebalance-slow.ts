@@ -9,6 +9,7 @@ import type { Partition } from '../../entities/topics.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
+import { isCapturedAtServer } from '../../inference/capture-point.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type Expiry, expiriesOf } from '../../inference/groups/expiries.ts';
@@ -31,6 +32,7 @@ interface Wait {
   readonly awaited: string;
   /** `waited` is the beginning of a sentence: `group "a" waited 20 s in a rebalance`. `who` names the members. */
   readonly text: (waited: Message, who: Message) => Sentences;
+  readonly probableCause?: Message | false;
   /** When the wait began, if that was before the rebalance. */
   readonly since?: PacketPosition;
   /** The partitions of those members, which nobody reads meanwhile. */
@@ -43,8 +45,13 @@ export const rebalanceSlow: Rule = {
   docs: {
     title: 'Slow rebalance',
     what:
-      `A rebalance waited long for a member that was busy or gone, for the coordinator, or for ${INITIAL_DELAY} in an empty group. ` +
-      'Or it began only after the session timeout of a member that was gone. Meanwhile nobody read the partitions that were to be assigned.',
+      'A rebalance waited long for a member or for the coordinator, or began only after the session timeout of a member that was gone. ' +
+      'Meanwhile nobody read the partitions that were to be assigned.',
+    causes: [
+      'A member was killed, or closed without leaving its group.',
+      'A member was still processing the records of its last poll.',
+      `The group was empty, so the coordinator waited for more members, as ${INITIAL_DELAY} requires.`,
+    ],
     routineWhen: 'A consumer was killed once, or it takes that long between polls by design.',
     action:
       'Close consumers at shutdown, so that they leave their group. Static members, and Kafka Streams with the classic protocol, by ' +
@@ -56,7 +63,7 @@ export const rebalanceSlow: Rule = {
     const slow = rebalancesOf(cluster).flatMap((rebalance) => longest(slowWaitsOf(cluster, rebalance)) ?? []);
     for (const [group, waits] of indexed(slow, ({ rebalance }) => rebalance.group)) {
       const membership = memberships(cluster).get(group) as Membership;
-      const { rebalance, members, millis, awaited, text, since, partitions = [], configKeys = [] } = longest(waits) as Wait;
+      const { rebalance, members, millis, awaited, text, probableCause, since, partitions = [], configKeys = [] } = longest(waits) as Wait;
       const { generation, participants, late, absent, first, last } = rebalance;
       const waited = generation === null ? 'has been waiting' : 'waited';
       const effect = message`${say.group(group)} ${waited} ${say.duration(millis)} ${since ? 'for' : 'in'} a rebalance`;
@@ -67,6 +74,7 @@ export const rebalanceSlow: Rule = {
       yield {
         title: message`${effect}${plain(awaited)}`,
         text: [...text(effect, who), waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
+        probableCause,
         about: {
           groups: [group],
           topics: unique(partitions, ({ topic }) => topic),
@@ -173,22 +181,36 @@ function waitForStaticMembers(cluster: Cluster, rebalance: Rebalance): Wait {
 
 /** The wait for the JoinGroup responses, for when no member in the capture explains it. */
 function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null {
-  const { generation, joinedAt, isClassic, participants } = rebalance;
+  const { server, generation, first, joinedAt, isClassic, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
   if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(cluster, join, join.first, joinedAt))) return null;
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
   const millis = elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt);
-  const because = (cause: Message, configKeys: string[], awaited = ' for its coordinator'): Wait => {
-    return { rebalance, members: [], millis, awaited, configKeys, text: (waited) => [waited, cause] };
-  };
-  const delay = say.configKey(INITIAL_DELAY);
-  if (generation === FIRST_GENERATION) {
-    const cause = message`the group was new, so its coordinator probably waited for more members, as ${delay} requires`;
-    return because(cause, [INITIAL_DELAY], ', probably for the initial delay');
+  const wait = { rebalance, members: [], millis, awaited: ' for its coordinator' };
+  if (participants.some(({ isNew }) => isNew === false)) {
+    // A capture at the coordinator lacks only the members that fell silent before it began.
+    const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
+    const mayLackMember = !isCapturedAtServer(cluster, server) || elapsed(cluster.capture.start, first) < sessionMillis;
+    return {
+      ...wait,
+      text: (waited) => [waited],
+      probableCause: mayLackMember && message`its coordinator waited for a member outside the capture`,
+    };
   }
-  const unseen = message`waited for a member outside the capture`;
-  if (participants.some(({ isNew }) => isNew === false)) return because(message`its coordinator probably ${unseen}`, []);
-  return because(message`either its coordinator ${unseen}, or the group was empty and ${delay} applied`, [INITIAL_DELAY]);
+  const isNewGroup = generation === FIRST_GENERATION;
+  const broker = cluster.configs.ofBrokerAt(server);
+  const delayMillis = Number((broker && cluster.configs.valueAt(broker, INITIAL_DELAY, first, server))?.value ?? Infinity);
+  // The coordinator waits for another whole delay if a member joined during the last one.
+  const mayBeDelay = isNewGroup && millis <= 2 * delayMillis;
+  return {
+    ...wait,
+    text: (waited) => [
+      waited,
+      isNewGroup ? message`the group was new` : message`the capture shows no member of the previous generation in it`,
+    ],
+    probableCause: mayBeDelay && message`its coordinator waited for more members, as ${say.configKey(INITIAL_DELAY)} requires`,
+    configKeys: [INITIAL_DELAY],
+  };
 }
 
 function they(members: readonly Member[]): Message {
