@@ -31,7 +31,7 @@ test('every message that has a schema', async (t) => {
 });
 
 for (const [name, expected] of [
-  ['group-unsettled', /^group-unsettled: Rebalance loop \(a finding of summary\)\n/],
+  ['group-unsettled', /^group-unsettled: Rebalance loop or removed members \(a finding of summary\)\n/],
   ['frames-skipped', /^frames-skipped: a diagnostic \(warning\)\n.*already open/s],
   ['NotEnoughReplicasException', /^NOT_ENOUGH_REPLICAS: Kafka error 19\n.*The ISR is smaller/s],
   ['config-overridden', /Keep the overrides of internal topics\. Kafka, Connect, Streams and Schema Registry/],

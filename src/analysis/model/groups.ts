@@ -181,6 +181,12 @@ export class Groups extends PerClusterStore {
     return this.#byMemberId.get(server, memberKey(groupId, memberId));
   }
 
+  /** The member of a generation whose latest request was on the same connection as this one. */
+  memberOn({ endpoint, server }: Origin, groupId: string, generation: number): Member | undefined {
+    const member = this.#byEndpoint.get(endpoint);
+    return member?.latest.server === server && member.groupId === groupId && member.generation === generation ? member : undefined;
+  }
+
   /** The past and present members of all groups, in the order in which they appeared. */
   members(): Iterable<Member> {
     return this.#members.values();

@@ -136,8 +136,10 @@ function assignmentIn(bytes: Buffer): Assignment | undefined {
 }
 
 function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Cluster): Member | null {
-  if (!request?.memberId) return null;
-  const member = groups.seen(origin, request.groupId, request.memberId, request.generationId);
+  // When librdkafka notices that its session has timed out, it clears its member id, and may still send one Heartbeat.
+  const memberId = request && (request.memberId || groups.memberOn(origin, request.groupId, request.generationId)?.id);
+  if (!request || !memberId) return null;
+  const member = groups.seen(origin, request.groupId, memberId, request.generationId);
   member.protocol = 'classic';
   readResult(groups, member, response?.errorCode, request.groupInstanceId);
   return member;

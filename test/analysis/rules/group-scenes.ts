@@ -21,6 +21,19 @@ import type { Scene } from './scene.ts';
 
 const deployment = (members: number) => range(members).map((n) => connectionOnPort(`worker-${n}`, n, join(n, n + 1, `m${n}`)));
 const asStatic = (scripted: ScriptedExchange, groupId = 'billing') => changed(scripted, { groupInstanceId: 'pod-0', groupId });
+const leavesEachMinute = (rebalanceTimeoutMs: number) => {
+  const joins = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs });
+  return connectionOnPort('worker', 0, joins(1, 1), leave(60), joins(61, 3), leave(120), joins(121, 5));
+};
+/** A member that is silent from second 2 until `at`, and then gets UNKNOWN_MEMBER_ID. */
+const removed = (id: string, port: number, at: number) =>
+  connectionOnPort(id, port, join(1, 1, id), sync(2, id, [port]), heartbeat(at, id, 25));
+const staying = connectionOnPort(
+  'b',
+  1,
+  range(7).map((n) => heartbeat(10 * n, 'b')),
+);
+const commitsTransaction = connectionOnPort('first-run', 0, initProducerId(1, 'pay'), endTxn(2, 'pay'));
 const twoMembers = (...nodes: number[]) => [
   connectionOnPort('first', 0, leaders(0, ...nodes), join(1, 1, 'a'), sync(2, 'a', [0]), heartbeat(5, 'a')),
   connectionOnPort('second', 1, join(1, 1, 'b'), sync(2, 'b', []), heartbeat(5, 'b')),
@@ -88,7 +101,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'restarts under new client ids get nowhere; not a job that drains its topic',
     trigger: visits(300, () => 5),
     script:
-      /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* The consumer probably keeps restarting\.$/,
+      /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* Probably the consumer keeps restarting\.$/,
     also: ['consumer-stopped'],
     nearMiss: visits(300, (n) => 10 * n + 10),
   },
@@ -131,8 +144,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'rebalance-slow',
     about: 'a member that left is not blamed',
     trigger: [connectionOnPort('old', 0, heartbeat(1, 'a'), leave(2, 'a')), newcomer(20)],
-    script:
-      /Either its coordinator waited for a member outside the capture, or the group was empty and group.initial.rebalance.delay.ms applied\.$/,
+    script: /waited 20 s in a rebalance\. The capture shows no member of the previous generation in it\.$/,
     nearMiss: [connectionOnPort('old', 0, heartbeat(1, 'a'), leave(2, 'a')), newcomer(3)],
   },
   {
@@ -169,7 +181,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'a new group waits for its initial delay, which each member that joins extends',
     trigger: [connectionOnPort('first', 0, { ...join(0, 1, 'a'), takes: 10 })],
     script:
-      /^notice: .* for the initial delay \| .* The group was new, so its coordinator probably waited for more members, as group.initial.rebalance.delay.ms requires\.$/,
+      /^notice: .* for its coordinator \| .* The group was new\. Probably its coordinator waited for more members, as group.initial.rebalance.delay.ms requires\.$/,
     nearMiss: [0, 3, 6, 9, 11.5].map((at, n) =>
       connectionOnPort(`m${n}`, n, { ...changed(join(at, 1, `m${n}`), {}, { leader: 'm0' }), takes: 12 - at }),
     ),
@@ -178,7 +190,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'rebalance-slow',
     about: 'a group with earlier members has no initial delay',
     trigger: [connectionOnPort('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 10 })],
-    script: /Its coordinator probably waited for a member outside the capture\.$/,
+    script: /Probably its coordinator waited for a member outside the capture\.$/,
     nearMiss: [connectionOnPort('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 9.9 })],
   },
   {
@@ -337,10 +349,35 @@ export const groupScenes: readonly Scene[] = [
   {
     code: 'group-unsettled',
     about: 'a member polls too late, not just once',
-    trigger: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120), join(121, 5))],
+    trigger: [leavesEachMinute(50_000)],
     script:
-      'problem: Group "billing" rebalanced 3 times in 2 min as a consumer kept rejoining | Client "worker" on 10.0.0.9 left and rejoined twice. Group "billing" rebalanced 3 times in 2 min. The consumer probably exceeds max.poll.interval.ms.',
+      'problem: Group "billing" rebalanced 3 times in 2 min as a consumer kept rejoining | Client "worker" on 10.0.0.9 left and rejoined twice. Group "billing" rebalanced 3 times in 2 min. Probably the consumer exceeds max.poll.interval.ms.',
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a member that leaves within its poll interval is not said to exceed it',
+    trigger: [leavesEachMinute(300_000)],
+    script: /left and rejoined twice\. Group "billing" rebalanced 3 times in 2 min\.$/,
+    nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'all members are removed after their session timeout; not members that were silent for less',
+    trigger: [removed('a', 0, 50), removed('b', 1, 60)],
+    script:
+      'problem: Group "billing" lost 2 members after up to 58 s without a heartbeat | The coordinator of group "billing" removed clients "a" and "b", which had sent it no request for up to 58 s. ' +
+      'The session timeout is 45 s. The capture shows no member that stayed in the group.',
+    also: ['request-refused'],
+    nearMiss: [removed('a', 0, 40), removed('b', 1, 46)],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'one member is removed and another stays; not a member whose heartbeat is accepted',
+    trigger: [connectionOnPort('a', 0, heartbeat(1, 'a'), heartbeat(61, 'a', 25)), staying],
+    script: /^notice: Group "billing" lost 1 member after 60 s without .* for 60 s\. Probably that exceeded the session timeout\.$/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('a', 0, heartbeat(1, 'a'), heartbeat(61, 'a')), staying],
   },
   {
     code: 'group-unsettled',
@@ -355,21 +392,22 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'one process restarts, not three with one client id in turn',
     trigger: range(3).map((n) => connectionOnPort('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 9, `m${n}`))),
-    script: /probably keeps restarting\.$/,
+    script: /Probably the consumer keeps restarting\.$/,
     nearMiss: range(6).map((n) => connectionOnPort('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 29, `m${n}`))),
   },
   {
     code: 'group-unsettled',
     about: 'a process crashes without leaving',
     trigger: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`))),
-    script: /dropped out and rejoined twice\. .* probably keeps restarting\.$/,
+    script: /dropped out and rejoined twice\. .* Probably the consumer keeps restarting\.$/,
     nearMiss: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`), heartbeat(130, `m${n}`))),
   },
   {
     code: 'group-unsettled',
     about: 'sessions expire',
     trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a', 25), join(2, 3, 'b'), heartbeat(50, 'b', 25), join(51, 5, 'c'))],
-    script: /"worker" on 10.0.0.9 was removed and rejoined twice\. .* removed by the coordinator twice/,
+    script: /"worker" on 10.0.0.9 was removed and rejoined twice\. .* silent for longer than its session timeout once\.$/,
+    also: ['request-refused'],
     nearMiss: [
       connectionOnPort(
         'worker',
@@ -383,7 +421,15 @@ export const groupScenes: readonly Scene[] = [
     about: 'KIP-848, from the middle of a connection',
     trigger: [
       {
-        ...connectionOnPort('worker', 0, epoch(0, 1, 1), epoch(1, -1, -1), epoch(2, 0, 3), epoch(8, -1, -1), epoch(9, 0, 5)),
+        ...connectionOnPort(
+          'worker',
+          0,
+          epoch(0, 1, 1),
+          epoch(1, -1, -1),
+          changed(epoch(2, 0, 3), { rebalanceTimeoutMs: 5000 }),
+          epoch(8, -1, -1),
+          epoch(9, 0, 5),
+        ),
         handshake: false,
       },
     ],
@@ -431,6 +477,15 @@ export const groupScenes: readonly Scene[] = [
       connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)),
       connectionOnPort('b', 1, initProducerId(2, 'ship')),
     ],
+  },
+  {
+    code: 'clients-fenced',
+    about: 'a restored job repeats a commit; not a repeated commit that is accepted',
+    trigger: [commitsTransaction, connectionOnPort('second-run', 1, endTxn(32, 'pay', 90))],
+    script:
+      'notice: 1 repeated commit got PRODUCER_FENCED, but the records were already committed | Client "second-run" on 10.0.0.9 repeated the commit of transactional.id "pay" with an old producer epoch. ' +
+      'Client "first-run" had committed that transaction 30 s earlier. Probably a job was restored from a checkpoint or savepoint.',
+    nearMiss: [commitsTransaction, connectionOnPort('second-run', 1, endTxn(32, 'pay'))],
   },
   {
     code: 'clients-fenced',

@@ -1,9 +1,10 @@
 import test from 'ava';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { commits, consumerConnection, endAt, everySecond, writer } from '../consumer-lab.ts';
+import { commits, consumerConnection, endAt, everySecond, reads, writer } from '../consumer-lab.ts';
 import { changed, connectionOnPort } from '../group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection } from '../lab.ts';
+import { batch, fetch } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
 
 const lagging = (lagAt: (second: number) => number) => consumerConnection(everySecond(40, (n) => commits(n + 0.5, endAt(n) - lagAt(n))));
@@ -21,6 +22,25 @@ for (const [title, [lagAt, peak]] of Object.entries(cases)) {
     t.like(JSON.parse(stdout), { type: 'lag', group: 'billing', topic: 'orders', partition: 0, lag: peak });
   });
 }
+
+test('the lag of a reader is followed across its connections', async (t) => {
+  const slow = everySecond(40, (n) => reads(n, 5 * n, 5, endAt(n)));
+  const [finding] = await findingsIn([consumerConnection(slow.slice(0, 20)), connectionOnPort('reader', 1, slow.slice(20))]);
+  t.regex(finding?.text ?? '', /grew from 1\d to 205 records/);
+});
+
+test('backlogs that partitions return at different times are no growing lag', async (t) => {
+  const returns = (at: number, partition: number, offset: number, records: number) => {
+    const name = `orders-${partition}`;
+    return fetch(
+      at,
+      { [name]: { fetchOffset: offset } },
+      { [name]: { highWatermark: offset + records, records: [batch(records, { offset })] } },
+    );
+  };
+  const script = everySecond(8, (n) => [returns(n / 10, n, 0, 1), returns(3 * n + 3, n, 1, 50)]);
+  t.deepEqual(await findingsIn([consumerConnection(script)]), []);
+});
 
 test('the lag of a group is not added to that of its namesake in another cluster', async (t) => {
   const elsewhere = (connection: ScriptedConnection): ScriptedConnection => ({ ...connection, server: '10.0.1.1:9092' });

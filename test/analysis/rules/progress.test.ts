@@ -1,6 +1,6 @@
 import test from 'ava';
 import { commits, commitsAll, consumerConnection, endAt, everySecond, keepsUp, outOfRange, reads } from '../consumer-lab.ts';
-import { changed, connectionOnPort, heartbeat, join, leave, listOffsets, offsetFetch, range, sync } from '../group-lab.ts';
+import { changed, connectionOnPort, epoch, heartbeat, join, leaders, leave, listOffsets, offsetFetch, range, sync } from '../group-lab.ts';
 import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, commit, produce } from '../traffic-lab.ts';
 import { type Capture, findingsIn } from './scene.ts';
@@ -134,6 +134,40 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
     ],
     /^problem: .* "reader".* joined the group during that time\.$/m,
   ],
+  'a hang that ends long after another member has joined': [
+    [
+      writer(100),
+      consumerConnection(works(10), leave(10)),
+      connectionOnPort(
+        'successor',
+        1,
+        join(30, 2, 'member-2'),
+        offsetFetch(31, endAt(9)),
+        changed(commitsAll(99), { memberId: 'member-2' }),
+      ),
+    ],
+    /for 89.5 s.* Then the group resumed\./,
+  ],
+  'a hang whose end the capture does not show': [
+    [writer(100), consumerConnection(works(10)), exporter(endAt(9), 40), run(1, 99, 'member-2', 1)],
+    /for 30 s.* The group resumed at an unknown time within the next 59.5 s\./,
+  ],
+  'a hang during which the member gets a new epoch': [
+    [writer(100), consumerConnection(leaders(0, 1, 1), epoch(0, 0, 1, [0]), works(10), epoch(20, 1, 2), epoch(100, 2, 2))],
+    /^problem: .* for 90 s.* stayed in the group\.$/,
+  ],
+  'a partition that the member lacked for one epoch': [
+    [
+      writer(100),
+      consumerConnection(leaders(0, 1, 1), epoch(0, 0, 1, [0]), works(10), epoch(20, 1, 2, [1]), epoch(99, 2, 3, [0]), epoch(100, 3, 3)),
+    ],
+    null,
+  ],
+  'a reader without commits that fetches nothing for a minute after its backlog': [
+    [writer(71), consumerConnection(reads(10.2, 0, 110, 110))],
+    /^notice: .* stopped fetching .* still processing the records that it fetched earlier\.$/,
+  ],
+  'a reader without commits that fetches nothing for less': [[writer(70), consumerConnection(reads(10.2, 0, 110, 110))], null],
   'hangs of different lengths in two partitions': [
     [
       writer(100),

@@ -29,6 +29,14 @@ const failing = (deliveries: number, last = RELEASE) => [
   shareAcknowledge(deliveries + 1, { acknowledges: [7, 7, last] }),
 ];
 
+/** Offset 7 goes to one member after another, and each closes its connection. `lastClosedBy` closes the last one. */
+const crashing = (deliveries: number, lastClosedBy: 'client' | 'server' = 'client') =>
+  range(deliveries).map((n) => ({
+    ...worker(n + 1, shareFetch(n + 1, { acquires: [7, 7, n + 1] })),
+    closedBy: n + 1 < deliveries ? ('client' as const) : lastClosedBy,
+  }));
+const refusedRenewal = shareAcknowledge(5, { acknowledges: [0, 9, RENEW], acknowledgeErrorCode: INVALID_RECORD_STATE });
+
 const acquires = shareFetch(1, { acquires: [0, 9, 1] });
 const takesOver = (at: number, deliveryCount = 2) => worker(2, shareFetch(at, { acquires: [0, 9, deliveryCount] }));
 const expired = [worker(1, acquires), takesOver(16.5)];
@@ -65,7 +73,7 @@ export const shareScenes: readonly Scene[] = [
     about: 'the default limit; not where the group has a higher one',
     trigger: [worker(1, failing(5), shareFetch(10))],
     script:
-      /probably reached .* That is the default delivery limit, and the capture shows no further delivery\. The capture lacks the group's own/,
+      /reached the default delivery limit .* That is the default delivery limit, and the capture shows no further delivery\. The capture lacks the group's own/,
     nearMiss: [limit(6), worker(1, failing(5), shareFetch(10))],
   },
   {
@@ -102,6 +110,43 @@ export const shareScenes: readonly Scene[] = [
     script: /^notice: 10 records .* offsets 0-9 of partition 0 were delivered twice .* the lock of client "worker-1" expired/,
     also: ['lock-expired'],
     nearMiss: [limit(2), worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(30))],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'each member closes its connection; not a broker that closes it, and may forget the delivery',
+    trigger: [limit(3), ...crashing(3)],
+    script: /delivered 3 times .* client "worker-3" ended its share session without acknowledging it\. That is the delivery limit/,
+    nearMiss: [limit(3), ...crashing(3, 'server')],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'five members close their connections; not unless another one fetches afterwards',
+    trigger: [...crashing(5), worker(6, shareFetch(10))],
+    script: /reached the default delivery limit .* delivered 5 times/,
+    nearMiss: crashing(5),
+  },
+  {
+    code: 'lock-expired',
+    about: 'a renewal is refused; not if the member then acknowledges in time',
+    trigger: [worker(1, acquires, refusedRenewal), takesOver(16.5)],
+    script: /The broker had refused to renew it\. Probably share.renew.acknowledge.enable is false for the group\.$/,
+    also: ['request-refused'],
+    nearMiss: [worker(1, acquires, refusedRenewal, shareAcknowledge(6, { acknowledges: [0, 9, RELEASE] })), takesOver(16.5)],
+  },
+  {
+    code: 'lock-expired',
+    about: "a renewal is refused because of the group's config; not one that is granted",
+    trigger: [configured('share.renew.acknowledge.enable', 'false'), worker(1, acquires, refusedRenewal), takesOver(16.5)],
+    script: /refused to renew it, because share.renew.acknowledge.enable is false for the group\.$/,
+    also: ['request-refused'],
+    nearMiss: expiryNearMisses['not a renewed lock'],
+  },
+  {
+    code: 'lock-expired',
+    about: 'the same records expire twice, so their number is an upper bound',
+    trigger: [worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(33, { acquires: [0, 9, 3] }))],
+    script: /did not acknowledge up to 20 records/,
+    nearMiss: [worker(1, acquires)],
   },
   ...Object.entries(expiryNearMisses).map(([about, nearMiss]) => ({
     code: 'lock-expired' as const,
@@ -148,7 +193,8 @@ export const shareScenes: readonly Scene[] = [
     code: 'began-at-end',
     about: 'a share group that gets nothing; not one that begins at the earliest offset',
     trigger: [before, joins(2), worker(1, shareFetch(2), shareFetch(5))],
-    script: /probably skipped the existing records .* The capture lacks its share.auto.offset.reset, whose default is latest/,
+    script:
+      /was not seen to read the earlier records .* Probably its share.auto.offset.reset, which the capture lacks, has the default value latest/,
     nearMiss: [before, joins(2), beginsAt(0)],
   },
   {
@@ -162,7 +208,7 @@ export const shareScenes: readonly Scene[] = [
     code: 'began-at-end',
     about: 'a share group waits for its first record; not one that reads from the start of a log whose oldest records are deleted',
     trigger: [joins(2), beginsAt(10)],
-    script: /probably began at the end of the log/,
+    script: /Its members in the capture began at the end of the log/,
     nearMiss: [joins(2), worker(1, shareFetch(2), shareFetch(2.5, { acquires: [10, 19, 1] }))],
   },
   {

@@ -106,7 +106,7 @@ export const trafficScenes: readonly Scene[] = [
     about: 'a member goes to the end, and does not just ask for it',
     trigger: [consumerConnection(join(0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 50, 0, 50))],
     script:
-      'notice: Group "billing" skipped the existing records of topic "orders" | Client "reader" of group "billing" had no committed offset in partition 0 of topic "orders". Reading began at the end of the log, as it does with auto.offset.reset=latest, so the earlier records were skipped.',
+      'notice: Group "billing" skipped the existing records of topic "orders" | Client "reader" of group "billing" had no committed offset in partition 0 of topic "orders". Reading began at the end of the log, so the earlier records were skipped. Probably the consumer has auto.offset.reset=latest.',
     nearMiss: [consumerConnection(join(0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 0, 50, 50), reads(4, 50, 0, 50))],
   },
   {
@@ -221,7 +221,7 @@ export const trafficScenes: readonly Scene[] = [
       ),
     ],
     script:
-      'problem: Group "billing" is stuck at offset 7 of topic "orders" | Client "reader" of group "billing" is stuck at offset 7 in partition 0 of topic "orders". The client fetched that offset 10 times in 8.9 s. There are 44 records waiting. The application probably fails on a record.',
+      'problem: Group "billing" is stuck at offset 7 of topic "orders" | Client "reader" of group "billing" is stuck at offset 7 in partition 0 of topic "orders". The client fetched that offset 10 times in 8.9 s. There are 44 records waiting. Probably the application fails on a record.',
     nearMiss: [consumerConnection(everySecond(10, (n) => reads(n, 7, 0, 7)))],
   },
   {
@@ -233,7 +233,7 @@ export const trafficScenes: readonly Scene[] = [
         commits(11, 10),
       ),
     ],
-    script: /^notice: .* was stuck .*then moved on\. The application probably failed on a record\.$/,
+    script: /^notice: .* was stuck .*then moved on\. Probably the application failed on a record\.$/,
     nearMiss: [consumerConnection(everySecond(10, (n) => reads(n, n, 0, 20, { records: [batch(20)] })))],
   },
   {
@@ -252,7 +252,7 @@ export const trafficScenes: readonly Scene[] = [
       consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50))),
     ],
     script:
-      'problem: An open transaction has blocked consumers of topic "orders" for 15 s | Transaction "import-7" of client "importer" has been open for at least 15 s in partition 0 of topic "orders". The last stable offset is 50, and the high watermark is 500. With read_committed, client "reader" cannot read 450 records.',
+      'problem: An open transaction has blocked consumers of topic "orders" for 15 s | Transaction "import-7" of client "importer" has been open for at least 15 s in partition 0 of topic "orders". The last stable offset is 50, and the high watermark is 500. With read_committed, the broker withholds up to 450 records from client "reader".',
     nearMiss: [importer, consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50, 0)))],
   },
   {
@@ -317,7 +317,7 @@ export const trafficScenes: readonly Scene[] = [
       connectionOnPort('importer', 1, { ...inTransaction(0.5, 50), version: 13 }),
       consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50))),
     ],
-    script: /^problem: .* \| A transaction has been open .* It is probably transaction "import-7" of client "importer"/,
+    script: /^problem: .* \| A transaction has been open .* Probably it is transaction "import-7" of client "importer"/,
     nearMiss: [importer, consumerConnection(everySecond(9, (n) => waitsAt(n + 1, 50)))],
   },
   {
@@ -422,7 +422,7 @@ export const trafficScenes: readonly Scene[] = [
     about: 'three commits that stand, not two',
     trigger: committing(4, () => 1),
     script:
-      /^notice: .* \| Client "reader" of group "billing" .* up to offset 39 and committed 39, not 40\. The client probably commits one too low/,
+      /^notice: .* \| Client "reader" of group "billing" .* up to offset 39 and committed 39, not 40\. Probably the client commits one too low/,
     nearMiss: committing(3, () => 1),
   },
   {
@@ -466,7 +466,7 @@ export const trafficScenes: readonly Scene[] = [
       ),
     ],
     script:
-      'notice: Client "reader" lost 3 fetch sessions at broker 10.0.0.1:9092 | Client "reader" got FETCH_SESSION_ID_NOT_FOUND 3 times from broker 10.0.0.1:9092, and lost a fetch session each time. The sessions were probably evicted by client "etl", which opened 10 sessions and never used one again.',
+      'notice: Client "reader" lost 3 fetch sessions at broker 10.0.0.1:9092 | Client "reader" got FETCH_SESSION_ID_NOT_FOUND 3 times from broker 10.0.0.1:9092, and lost a fetch session each time. Probably the sessions were evicted by client "etl", which opened 10 sessions and never used one again.',
     nearMiss: [evicted(1)],
   },
   {
@@ -481,7 +481,7 @@ export const trafficScenes: readonly Scene[] = [
         inSession(2, 1),
       ),
     ],
-    script: /cache is probably full\.$/,
+    script: /Probably the broker's session cache is full\.$/,
     nearMiss: [evicted(2)],
   },
   {
@@ -498,7 +498,7 @@ export const trafficScenes: readonly Scene[] = [
         server: '10.0.0.2:9092',
       },
     ],
-    script: /cache is probably full\.$/,
+    script: /Probably the broker's session cache is full\.$/,
     nearMiss: [evicted(2, 71)],
   },
   {

@@ -219,3 +219,14 @@ test('the trace suggested for a finding about a group begins at its cause', asyn
   const fenced = await sinceOf('clients-fenced', ...rival, connectionOnPort('a', 0, asStatic(heartbeat(6, 'a', 82), 'pod')));
   t.true(fenced > 1000 && fenced <= 2000);
 });
+
+test('a member that gets the previous epoch joins in the rebalance that brings its assignment', async (t) => {
+  const rows = (await summary('test/data/findings/members-join-within-a-second.pcap.gz')).filter((row) => row.type === 'rebalance');
+  t.deepEqual(
+    rows.map(({ generation, members }) => [generation, ...members.map(({ clientId, outcome }) => `${clientId} ${outcome}`)]),
+    [
+      [2, 'search-1 joined'],
+      [4, 'search-3 joined', 'search-2 joined', 'search-1 rejoined'],
+    ],
+  );
+});

@@ -131,7 +131,9 @@ function* byFetches(cluster: Cluster): Generator<TopicLag> {
       log: all[0].partition.log,
       lag: all.flatMap(lagAtFetches).sort(byTime),
     }));
-    yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
+    // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
+    if (partitions.some(({ lag }) => riseOf(lag) !== null))
+      yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
   }
 }
 

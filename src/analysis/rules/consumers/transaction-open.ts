@@ -125,7 +125,7 @@ function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
     text: [
       message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
-      message`with read_committed, ${fullNames(consumers)} ${isPast ? 'could not' : 'cannot'} read ${unread}${wait.isOver ? ' until the transaction ended' : ''}`,
+      message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(consumers)}${wait.isOver ? ' until the transaction ended' : ''}`,
       isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
       isRegular(wait) && message`a different transaction took at least ${say.duration(wait.otherMillis)}`,
     ],

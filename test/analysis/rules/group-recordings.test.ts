@@ -1,0 +1,26 @@
+import test from 'ava';
+import { findingsIn } from './scene.ts';
+
+/** The findings of one code in each recording of test/data/findings, as `severity: text`. The README there says what happened. */
+const cases: [recording: string, code: string, expected: RegExp][] = [
+  ['flink-restored-from-savepoint', 'clients-fenced', /^notice: .* repeated the commit .* restored from a checkpoint or savepoint\.$/],
+  ['flink-restored-from-savepoint', 'request-refused', /^$/],
+  ['members-paused', 'group-unsettled', /^problem: .* removed clients .* no request for up to 22.6 s\. The session timeout is 10 s\./],
+  ['members-paused', 'request-refused', /^notice: Heartbeat .* failed twice with UNKNOWN_MEMBER_ID/],
+  // The group rebalanced after 21.2 s, and committed 2 s later.
+  ['members-paused', 'consumer-stopped', /^notice: .* for 23.1 s\./],
+  [
+    'share-record-crashes-members',
+    'delivery-limit-reached',
+    /^problem: .* offset 0 of partition 0 was delivered 5 times .* "scanner-5" ended/,
+  ],
+  ['share-renewal-refused', 'lock-expired', /^problem: .* did not acknowledge 5 records .* had refused to renew it\./],
+  ['spark-rate-limit-too-low', 'fetching-stopped', /^notice: .*executor-3.* In the following 69.6 s, 408 records arrived/],
+];
+
+for (const [recording, code, expected] of cases) {
+  test(`${recording} has the expected findings of ${code}`, async (t) => {
+    const findings = (await findingsIn(`test/data/findings/${recording}.pcap.gz`)).filter((finding) => finding.code === code);
+    t.regex(findings.map(({ severity, text }) => `${severity}: ${text}`).join('\n'), expected);
+  });
+}
