@@ -39,28 +39,16 @@ step_shared-pending() {
   offline counted node "$pending/oracle/check.mjs"
   offline counted node "$pending/review/check.mjs"
   offline counted node "$pending/pages/check.mjs"
-  warm shared_check captures --dir "$pending/configs"
-  shared_check pages --dir "$pending/configs"
-  warm shared_check captures --dir "$pending/cluster"
-  shared_check pages --dir "$pending/cluster"
-  # The other cases of software/ are about the causes that findings name, and don't pass yet.
-  warm shared_check captures --dir "$pending/software" --only 'quix-starts-once|flink-commits-at-checkpoints'
-  shared_check pages --dir "$pending/software" --only 'quix-starts-once|flink-commits-at-checkpoints'
-  # The cases of review/ about share groups and rebalances don't pass yet.
-  warm shared_check captures --dir "$pending/review" --only '^(?!.*(record-crashes-each-member|lock-expires-after|members-join-within))'
+  local folder
+  for folder in configs cluster software; do
+    warm shared_check captures --dir "$pending/$folder"
+    shared_check pages --dir "$pending/$folder"
+  done
+  warm shared_check captures --dir "$pending/review"
 }
-step_shared-faults() { quick_start offline counted faults_without_findings; }
+step_shared-faults() { quick_start offline counted node "$shared/pending/faults/check.mjs"; }
 step_shared-pages() { quick_start shared_check pages --all; }
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
-
-# The property `findings` doesn't pass yet, and the check has no option to leave it out. A check that ends early counts as a failure.
-faults_without_findings() {
-  { node "$shared/pending/faults/check.mjs" --verbose || true; } | awk '
-    /^(ok  |FAIL) / { shows = $1 == "FAIL" && $3 != "findings:"; if ($3 != "findings:") results[$1]++ }
-    /^[0-9]+ passed/ { ended = 1; next }
-    shows { print }
-    END { failed = results["FAIL"] + !ended; printf "%d passed, %d failed\n", results["ok"], failed; exit failed > 0 }'
-}
 
 # shared_check CHECK ARGUMENT..: runs the check on every case that is not exempt in this step.
 shared_check() {

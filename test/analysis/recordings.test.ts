@@ -3,21 +3,38 @@ import { join } from 'node:path';
 import test from 'ava';
 import { findingCodes } from '../../src/contract/findings.ts';
 import { summary } from '../../src/index.ts';
+import { guessingFaults } from './rules/wording.ts';
 
 const FOLDER = 'test/data/findings';
-const [table = '', withoutRecording = ''] = readFileSync(join(FOLDER, 'README.md'), 'utf8').split('## Without a recording');
+const [table = ''] = readFileSync(join(FOLDER, 'README.md'), 'utf8').split('## Other recordings');
 const rows = [...table.matchAll(/^\| `(.+)` \| (.+) \| (.+) \| (.+) \|$/gm)];
 
 for (const [, code, links = '', happened, facts = ''] of rows) {
   test(`${code} is found in a recording where ${happened}`, async (t) => {
     const captures = (links.match(/(?<=\]\()[^)]+/g) ?? []).map((path) => join(FOLDER, path));
-    const texts = (await summary(captures)).flatMap((row) => (row.type === 'finding' && row.code === code ? row.text : []));
+    const findings = (await summary(captures)).filter((row) => row.type === 'finding');
+    t.deepEqual(findings.flatMap(guessingFaults), []);
+    const texts = findings.filter((row) => row.code === code).map(({ text }) => text);
     const hasFacts = (text: string) => facts.split('; ').every((fact) => text.includes(fact));
     t.true(texts.some(hasFacts), `${facts}\nis not in\n${texts.join('\n')}`);
   });
 }
 
-test(`${FOLDER}/README.md gives each finding code a recording, or says that it has none`, (t) => {
-  const listed = [...rows, ...withoutRecording.matchAll(/`([a-z\d-]+)`/g)].map(([, code]) => code);
+test(`${FOLDER}/README.md gives each finding code a recording`, (t) => {
+  const listed = rows.map(([, code]) => code);
   t.deepEqual(listed.sort(), [...findingCodes].sort());
+});
+
+const findingsOf = async (name: string) => (await summary([join(FOLDER, `${name}.pcap.gz`)])).filter((row) => row.type === 'finding');
+
+test('requests that reached the wrong broker are a symptom of a shared address', async (t) => {
+  const problems = (await findingsOf('brokers-advertise-one-address')).filter(({ severity }) => severity === 'problem');
+  t.deepEqual(
+    problems.map(({ code }) => code),
+    ['address-shared'],
+  );
+});
+
+test('a Produce that an expired SASL session rejected is not the original of a duplicate', async (t) => {
+  t.false((await findingsOf('sasl-session-expires')).some(({ code }) => code === 'records-duplicated'));
 });

@@ -67,7 +67,8 @@ export const producerScenes: readonly Scene[] = [
     code: 'records-lost',
     about: 'the new leader reuses offsets; not if it continues the log',
     trigger: failover(5),
-    script: /^problem: Topic "orders" lost at least 3 acknowledged records .*"writer" wrote with acks=all.* offsets 5 to 7.* broker 2.* unclean/,
+    script:
+      /^problem: Topic "orders" lost at least 3 acknowledged records .*"writer" wrote with acks=all.* offsets 5 to 7.* broker 2.* unclean/,
     also: ['leader-changed'],
     nearMiss: failover(8),
   },

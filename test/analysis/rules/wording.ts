@@ -16,10 +16,21 @@ export function longSentences(text: string): string[] {
   return text.split(/(?<=\.)\s+/).filter((sentence) => countWords(sentence) > MAX_SENTENCE_WORDS);
 }
 
-/** Lists the style violations in a finding's title and text. A quoted string comes from the capture, so it counts as one word. */
-export function wordingFaults({ title = '', text }: FindingRow): string[] {
-  const [ownTitle = '', ownText = ''] = [title, text].map((words) => words.replace(/"(?:[^"\\]|\\.)*"/g, 'NAME'));
+/** A quoted string comes from the capture, so it counts as one word. */
+const ownWords = (words: string) => words.replace(/"(?:[^"\\]|\\.)*"/g, 'NAME');
+
+/** A title guesses no cause, and a text at most one, in a sentence that begins with "Probably". */
+export function guessingFaults({ title = '', text }: FindingRow): string[] {
+  const rest = `${ownWords(title)} ${ownWords(text).replace(/(^|\. )Probably /, '$1')}`;
+  return /\b(probably|perhaps|possibly|likely|might|either)\b/i.test(rest) ? [`a guess: ${title}. ${text}`] : [];
+}
+
+/** Lists the style violations in a finding's title and text. */
+export function wordingFaults(row: FindingRow): string[] {
+  const { title = '', text } = row;
+  const [ownTitle, ownText] = [ownWords(title), ownWords(text)];
   return [
+    ...guessingFaults(row),
     ...(ownTitle === '' || ownTitle.endsWith('.') || countWords(ownTitle) > MAX_TITLE_WORDS ? [`title: ${title}`] : []),
     ...longSentences(ownText).map((sentence) => `too long: ${sentence}`),
     ...(/\.\.|most likely[.,]| {2}|\[object/.test(`${ownTitle} ${ownText}`) ? [`badly joined: ${title} ${text}`] : []),
