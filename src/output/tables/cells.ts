@@ -38,6 +38,10 @@ export class Cells {
     return Boolean(this.#files.filters?.length);
   }
 
+  get isRedacted(): boolean {
+    return this.#files.isRedacted;
+  }
+
   plain(text: string | number): Cell {
     return { text: String(text), style: this.theme.name };
   }

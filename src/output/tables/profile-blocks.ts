@@ -46,7 +46,10 @@ export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, ce
     ? cells.commandUnlessRedacted(['trace', ...choice], 'Step by step: ')
     : [];
   const rest = restText(sample.clients - blocks.length, Math.max(0, sample.unusualClients - blocks.length), blocks.length > 0);
-  const page = cells.exactCommand(['describe', '--client-id', 'ID'], `${rest}A client's page: `);
+  // A pseudonym can't be given as a client id.
+  const page = cells.isRedacted
+    ? cells.command(['summary', '--rows', 'profile'], `${rest}All profiles: `)
+    : cells.exactCommand(['describe', '--client-id', 'ID'], `${rest}A client's page: `);
   const footers = [page, trace].map((cell) => printer.text(cell));
   const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
   return heading + blocks.join('') + footers.join('');
