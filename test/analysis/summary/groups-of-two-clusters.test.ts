@@ -46,7 +46,7 @@ for (const [when, at] of [
 
   test(`a rebalance does not wait for a member of another cluster, whose id comes ${when} it`, async (t) => {
     t.regex((await texts('rebalance-slow', 'cluster-a')).join(), /client "old"/);
-    t.regex((await texts('rebalance-slow', 'cluster-b')).join(), /outside the capture/);
+    t.regex((await texts('rebalance-slow', 'cluster-b')).join(), /in a rebalance\. The capture shows no member of the previous generation/);
   });
 
   for (const code of ['group-started-over', 'clients-fenced'] as const) {
