@@ -38,3 +38,9 @@ test('requests that reached the wrong broker are a symptom of a shared address',
 test('a Produce that an expired SASL session rejected is not the original of a duplicate', async (t) => {
   t.false((await findingsOf('sasl-session-expires')).some(({ code }) => code === 'records-duplicated'));
 });
+
+test('a consumer that restarts at one offset probably fails on a record, also below its restarts', async (t) => {
+  const stuck = (await findingsOf('meets-bad-record-then-restarts')).find(({ code }) => code === 'consumer-stuck');
+  t.truthy(stuck?.causedBy);
+  t.regex(stuck?.text ?? '', /Probably the application fails on a record\.$/);
+});

@@ -43,7 +43,7 @@ for (const [name, expected] of [
 ] as const)
   test(`explain ${name} says what it means, when it is routine and what to do`, async (t) => {
     const { stdout } = await explain([name]);
-    t.regex(stdout, /\nWhat it means\n {2}.+\n\nWhen it is routine\n {2}.+\n\nWhat to do\n {2}.+\n/);
+    t.regex(stdout, /\nWhat it means\n {2}.+\n\n(Possible causes\n( {2}.+\n)+\n)?When it is routine\n {2}.+\n\nWhat to do\n {2}.+\n/);
     t.regex(stdout, expected);
   });
 

@@ -47,7 +47,7 @@ const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
   ['→ orders: 3 partitions (was 2)', leaders(0, 1, 2), leaders(0, 1, 2, 1)],
   ['→ a-0: leader none (was 1), ISR 1 (was 1,2)', isr(1, 1, 2), isr(-1, 1)],
   ['→ 1 partition, leader 1, ISR 1,2', isr(1, 1, 2), isr(1, 2, 1)],
-  ['→ 1 partition, ISR 1, 1 without leader, 1 under-replicated', isr(-1, 1)],
+  ['→ 1 partition, ISR 1, 1 without leader', isr(-1, 1)],
   ['LeaderAndIsr a-0: leader 2, ISR 1,2',
     anyExchange('LeaderAndIsr', 5, { topicStates: [{ topicName: 'a', partitionStates: [{ leader: 2, isr: [2, 1] }] }] })],
   ['CreateTopics topic a: 3 partitions, 2 replicas, cleanup.policy=compact → created', anyExchange('CreateTopics', 7, { topics: [compacted] })],

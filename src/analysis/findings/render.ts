@@ -12,9 +12,9 @@ export interface Wording {
  * The only place where a finding becomes text. The terminal, NDJSON, the page and `--redact` all show the result, and no code parses it.
  */
 export function render({ finding, cause }: Linked): Wording {
-  const { title, text, probableCause, doubt, harm } = finding;
-  const unexplained = cause === null ? [probableCause && message`probably ${probableCause}`, !harm && doubt] : [];
-  const sentences = [...text, ...unexplained].map((words) => words && sentence(words));
+  const { title, text, probableCause, isProbableCauseDeeper, doubt, harm } = finding;
+  const guess = (cause === null || isProbableCauseDeeper) && probableCause && message`probably ${probableCause}`;
+  const sentences = [...text, guess, !harm && cause === null && doubt].map((words) => words && sentence(words));
   return { title: capitalized(title), text: joined(' ', ...sentences) };
 }
 

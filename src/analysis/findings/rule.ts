@@ -84,6 +84,8 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
    * "Probably", and it is left out if another finding explains this one.
    */
   readonly probableCause?: Message | false | null | undefined;
+  /** `probableCause` may also be what caused the finding that explains this one, so it is never left out. */
+  readonly isProbableCauseDeeper?: boolean;
   /** A sentence on why the capture can't show whether this is a problem. It is left out if the finding has harm or a cause. */
   readonly doubt?: Message | null;
   /** Advice that replaces `docs.action`, where that doesn't fit this finding. */

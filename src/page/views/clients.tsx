@@ -7,7 +7,7 @@ const SHOWN_CLIENTS = 3;
 
 /** What each client did, and with which settings. Unusual clients come first. */
 export function Clients() {
-  const { clients } = usePage().report;
+  const { clients, isRedacted } = usePage().report;
   const shown = clients.filter(({ lines }) => lines.some(({ isUnusual }) => isUnusual)).slice(0, SHOWN_CLIENTS);
   const folded = clients.filter((client) => !shown.includes(client));
   return (
@@ -20,9 +20,11 @@ export function Clients() {
           <ClientList clients={folded} />
         </details>
       )}
-      <p class="soft">
-        For everything about one client, run <code>kafka-dissect describe --client-id ID CAPTURE</code>.
-      </p>
+      {!isRedacted && (
+        <p class="soft">
+          For everything about one client, run <code>kafka-dissect describe --client-id ID CAPTURE</code>.
+        </p>
+      )}
     </section>
   );
 }

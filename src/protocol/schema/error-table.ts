@@ -505,7 +505,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     "Abort the transaction and send its records again. If it repeats, read the broker's log.",
   ),
   INVALID_RECORD_STATE: failure(
-    'the acknowledged record is not acquired by this member',
+    "the member does not hold the record's lock, or may not renew it",
     'Acknowledge records within share.record.lock.duration.ms, or raise it.',
   ),
   SHARE_SESSION_NOT_FOUND: retriable('the broker no longer has the share session', NEW_SESSION, CHECK_RECONNECTS),

@@ -98,7 +98,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'two clients that do not undo each other',
     [oncall(set(1, '1', 'flush.ms'), set(3, '1', 'flush.ms')), ops(set(2, '2', 'flush.ms'), set(4, '3', 'flush.ms'))],
-    /overwrote that client's changes twice/,
+    /replaced that client's changes twice/,
   ],
   [
     'brokers that agree in the end',

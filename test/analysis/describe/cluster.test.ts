@@ -406,6 +406,13 @@ for (const [title, words, connections, says, doesNotSay] of pageCases) {
 
 /** A title, the options, a recording below test/data, what its page says, and what it doesn't. */
 const recordedCases: [string, string[], string, RegExp, RegExp][] = [
+  [
+    'that a reader without commits may be behind',
+    ['--client-id', '*executor-3'],
+    'findings/spark-rate-limit-too-low',
+    /but not whether the application keeps up/,
+    /No known faults/,
+  ],
   ["the outage of a group's coordinator", ['--group', 'alarms'], 'cluster/broker-killed', /✖ Broker 1 stopped/, /No known faults/],
   [
     'a controller',

@@ -22,7 +22,7 @@ const exchanges = {
 
 async function clustersIn(...connections: ReturnType<typeof at>[]) {
   const rows = (await findingsIn(connections)).filter(({ code }) => code !== 'clusters-mixed');
-  return rows.map((row) => [row.code, 'clusterId' in row ? row.clusterId : null, /This concerns .*/.exec(row.text)?.[0] ?? null]);
+  return rows.map((row) => [row.code, 'clusterId' in row ? row.clusterId : null, /This concerns [^.]*\./.exec(row.text)?.[0] ?? null]);
 }
 
 for (const [code, exchange] of Object.entries(exchanges)) {

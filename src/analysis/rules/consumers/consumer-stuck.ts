@@ -155,6 +155,8 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
       others > 0 && message`the same happened in ${say.counted(others, 'other partition')}`,
     ],
     probableCause: mayFail && message`the application ${isPast ? 'failed' : 'fails'} on a record`,
+    // A record that crashes the application also causes its restarts.
+    isProbableCauseDeeper: isRestart,
     about,
     count,
     ...spanOf(same),
