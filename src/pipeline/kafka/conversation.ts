@@ -218,6 +218,7 @@ export class Conversation implements BufferOwner {
   }
 
   #keepFrame(request: PendingRequest, frame: Frame): void {
+    this.pending.shareClientId(request, frame);
     this.pending.keep(request, FRAME_BYTES + frame.bytes.length);
     this.#makeRoom();
   }

@@ -1,7 +1,9 @@
+import { recordApis } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { Frame } from './exchange.ts';
 import { Queue, type ReadonlyList } from './queue.ts';
+import { FIXED_HEAD_BYTES } from './request-head.ts';
 
 /** A request that awaits its response. */
 export interface PendingRequest {
@@ -25,7 +27,7 @@ export interface PendingRequest {
   last: PacketPosition | null;
   readonly first: PacketPosition;
   readonly apiVersion: number;
-  readonly clientId: Uint8Array | null;
+  clientId: Uint8Array | null;
   /** Bytes with the size prefix. */
   readonly bytes: number;
   /** Set for a wanted API, once the request's frame has ended or was damaged. */
@@ -39,6 +41,8 @@ export interface PendingRequest {
 /** The initial list fields of a request that is not yet in `PendingRequests`. */
 export const notWaiting = { isWaiting: false, before: null, after: null, keptBytes: 0 } as const;
 
+/** A longer client id is not kept beyond its request, since there may be many connections. */
+export const MAX_REMEMBERED_ID_BYTES = 512;
 /** The memory that a request takes beside its client id and its frame, measured on Node 20. */
 const REQUEST_BYTES = 512;
 /** With fewer pending requests, a linear search is faster than maintaining an index. */
@@ -109,6 +113,15 @@ export class PendingRequests {
     if (!request.isWaiting) return;
     request.keptBytes += bytes;
     this.#keptBytes += bytes;
+  }
+
+  /** Lets a long client id refer to the request's frame, so that it is not held twice. Its copy stays counted, since V8 frees it late. */
+  shareClientId(request: PendingRequest, frame: Frame): void {
+    const length = request.clientId?.length ?? 0;
+    // The buffers of Produce and Fetch frames are reused.
+    if (length <= MAX_REMEMBERED_ID_BYTES || recordApis.has(request.apiKey)) return;
+    request.clientId = frame.bytes.subarray(FIXED_HEAD_BYTES, FIXED_HEAD_BYTES + length);
+    this.#lastClientId = null;
   }
 
   add(request: PendingRequest): void {

@@ -6,7 +6,7 @@ import { ConversationSide } from './conversation-side.ts';
 import type { Reason } from './exchange.ts';
 import type { RequestFinder } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
-import { notWaiting, type PendingRequest } from './pending.ts';
+import { MAX_REMEMBERED_ID_BYTES, notWaiting, type PendingRequest } from './pending.ts';
 import type { ScanSpec } from './record-scan.ts';
 import {
   expectsNoResponse,
@@ -21,8 +21,6 @@ import {
 
 /** The first byte of a GSSAPI token (RFC 2743, section 3.1), which clients of Kafka 0.9 sent without a handshake. */
 const GSSAPI_TOKEN = 0x60;
-/** A longer client id is not kept beyond its request, since there may be many connections. */
-const MAX_REMEMBERED_ID_BYTES = 512;
 
 /** Is notified of whether a client's first frame is a Kafka request. */
 export interface FirstRequestListener {
