@@ -44,7 +44,10 @@ export interface Section {
   readonly facts?: readonly Message[];
   /** The last column holds sentences, which go beside the other cells or below them. */
   readonly prose?: boolean | 'below';
-  /** Set on a section that has nothing to show: what it would list, in the plural. A page names all of these in one sentence. */
+  /**
+   * Set on a section that has nothing to show: what it would list, in the plural. A page names all of these in one sentence, which their
+   * notes follow.
+   */
   readonly absent?: string;
 }
 
@@ -58,4 +61,6 @@ export interface SectionColumn {
 export interface SectionRow {
   readonly cells: readonly Message[];
   readonly tone?: 'bad' | 'notable' | 'muted' | undefined;
+  /** The row shows something wrong, so the pages of the subjects that it names are worth reading next. */
+  readonly isAbnormal?: boolean;
 }

@@ -168,7 +168,7 @@ export function brokers(all: readonly Broker[]): Message {
  */
 export function listener(cluster: Cluster, at: Server, form: 'full' | 'short' = 'full'): Message {
   const { nodeId } = brokerAt(cluster, at);
-  if (nodeId === null) return message`${cluster.servers.states.has(at) ? 'broker' : 'server'} ${server(at)}`;
+  if (nodeId === null) return message`${cluster.servers.states.get(at)?.lastResponse ? 'broker' : 'server'} ${server(at)}`;
   return message`broker ${node(nodeId)}${form === 'full' ? message` (${server(at)})` : ''}`;
 }
 

@@ -23,7 +23,7 @@ export function showDescription(page: Description, view: DescriptionView, printe
   ];
   const absent = page.sections.filter((section) => section.absent !== undefined);
   const sections = page.sections.map((section) =>
-    section === absent[0] ? printer.text(cells.plain(absenceText(absent))) : sectionText(section, view, printer, cells),
+    section === absent[0] ? printer.text(cells.plain(absenceText(absent, view))) : sectionText(section, view, printer, cells),
   );
   // One page of each kind.
   const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);
@@ -32,10 +32,11 @@ export function showDescription(page: Description, view: DescriptionView, printe
 }
 
 /** `No known faults, unusual errors or changes were seen.` */
-function absenceText(sections: readonly Section[]): string {
+function absenceText(sections: readonly Section[], view: DescriptionView): string {
   const nouns = sections.map(({ absent }) => absent);
   const last = nouns.pop();
-  return `No ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`;
+  const notes = sections.flatMap(({ note }) => (note ? view.text(note) : []));
+  return [`No ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`, ...notes].join(' ');
 }
 
 /** Consecutive sections of one line each need no blank line between them. */
@@ -47,7 +48,7 @@ function joined(texts: readonly string[]): string {
 
 function sectionText(section: Section, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
   const { title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose = false } = section;
-  if (rows.length + facts.length === 0 && !note?.length) return '';
+  if (section.absent !== undefined || (rows.length + facts.length === 0 && !note?.length)) return '';
   const notes = [note && view.text(note), omittedLines > 0 && `${many(omittedLines, 'more line')} with --full`];
   const heading = { title, note: notes.filter(Boolean).join('; ') };
   const styled = rows.map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));

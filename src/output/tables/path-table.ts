@@ -24,7 +24,7 @@ export function networkLine(all: readonly PathRow[], cells: Cells): Cell[] {
   const range = [...new Set([...trips.slice(0, 1), ...trips.slice(-1)].map(millisText))].join(' to ');
   const lost = sumOf(rows, (row) => both(row, 'lost'));
   const segments = sumOf(rows, (row) => both(row, 'segments'));
-  const loss = lost === 0 ? 'no loss seen' : `${countText(lost)} of ${many(segments, 'segment')} lost`;
+  const loss = lost === 0 ? 'no packet loss seen' : `${countText(lost)} of ${many(segments, 'segment')} lost`;
   const [mtu] = rows.flatMap(({ pathMtu }) => pathMtu ?? []).sort((one, other) => one - other);
   const leastMtu = mtu === undefined ? '' : `, path MTU ${mtu} by ICMP`;
   return [cells.plain(`Network: ${many(rows.length, 'path')}, ${range && `round trip ${range}, `}${loss}${leastMtu}`)];

@@ -1,10 +1,10 @@
-import { inOrder, isAfter } from '../../../origin/instants.ts';
+import { inOrder } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { LeaderState } from '../../entities/leaders.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 
 /** A partition got another leader, or lost its leader. */
 export interface LeaderMove {
@@ -32,24 +32,6 @@ export function leaderMoves(cluster: Cluster): LeaderMove[] {
       }),
     ),
   );
-}
-
-/** For each broker, the latest time at which a partition that it follows was first seen. A partition in epoch 0 had no earlier leader. */
-const latestFirstSightings = derived((cluster) => {
-  const all = partitionHistories(cluster).flatMap(({ states: [listed], leaders: [earliest] }) =>
-    listed === undefined || earliest === undefined || earliest.leaderEpoch === 0
-      ? []
-      : listed.replicas
-          .filter((nodeId) => nodeId !== earliest.leader)
-          .map((nodeId) => ({ broker: brokerWithId(cluster, nodeId, listed.server), first: earliest.since })),
-  );
-  return new Map(inOrder(all).map(({ broker, first }) => [broker, first]));
-});
-
-/** Whether a broker may have led partitions until `at` whose leaders the capture shows only from then on. */
-export function hasUnknownFormerLeaders(cluster: Cluster, broker: Broker, at: PacketPosition): boolean {
-  const latest = latestFirstSightings(cluster).get(broker);
-  return latest !== undefined && !isAfter(at, latest);
 }
 
 /** The partitions that had no leader, and no in-sync replica that could lead, when they were first listed. */

@@ -80,17 +80,20 @@ export const outages = derived((cluster): Outage[] => {
   addShutdowns(all, cluster);
   for (const outage of all.filter(({ stops }) => stops.length > 0)) outage.back = firstSignOfReturn(cluster, outage);
   const withFollowers = inOrder([...all, ...silentFollowers(cluster, byTime(all))]);
-  for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back ??= returnToIsr(cluster, outage);
+  for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back = earlierReturn(outage, returnToIsr(cluster, outage));
   return withFollowers;
 });
 
 /** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
 function firstSignOfReturn(cluster: Cluster, outage: Outage): PacketPosition | null {
-  const { back, stops } = outage;
-  const fetch = silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
-  if (back === null || fetch === null) return back ?? fetch;
-  const isAfterFailures = stops.every(({ at, failed }) => isAfter(fetch, at) && failed.every(({ last }) => isAfter(fetch, last)));
-  return isAfterFailures && isAfter(back, fetch) ? fetch : back;
+  return earlierReturn(outage, silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null);
+}
+
+/** The end of an outage, given another sign that the broker was running. A sign counts only if no connection failed after it. */
+function earlierReturn({ back, stops }: Outage, sign: PacketPosition | null): PacketPosition | null {
+  if (back === null || sign === null) return back ?? sign;
+  const isAfterFailures = stops.every(({ at, failed }) => isAfter(sign, at) && failed.every(({ last }) => isAfter(sign, last)));
+  return isAfterFailures && isAfter(back, sign) ? sign : back;
 }
 
 /** When a broker that had stopped was first seen in an ISR again. */

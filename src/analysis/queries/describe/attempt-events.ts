@@ -2,7 +2,7 @@ import { countWhile, grouped, type NonEmpty, sumOf, unique } from '../../../base
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { Client } from '../../../origin/origin.ts';
-import { brokerAt } from '../../entities/brokers.ts';
+import { brokerAt, isController } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, isProxyHeader, isTls, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import type { Event } from './events.ts';
@@ -19,12 +19,17 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   const silent = new Set(facts.connections.flatMap(({ outcome, server }) => (outcome === 'unanswered' ? server : [])));
   const isIgnored = (each: Connection) =>
     silent.has(each.server) && each.attempts > 0 && each.answer === null && each.clientBytes + each.serverBytes === 0;
+  // Only brokers and controllers connect to a controller, and a client that closes an idle connection has not failed.
+  const isOfOtherProcess = (each: Connection) =>
+    subjects.brokers.length === 0 &&
+    (isController(cluster, brokerAt(cluster, each.server)) || (wasIdle(each) && each.outcome === 'closed-by-client'));
   const failed = facts.connections
     .map((each): Connection => (isIgnored(each) ? { ...each, outcome: 'unanswered' } : each))
     .filter(
       (each) =>
         facts.clientOf(each) === null &&
         isFailed(each) &&
+        !isOfOtherProcess(each) &&
         isForKafka(cluster, each.server) &&
         isConcerned({ hosts: [each.host], brokers: [brokerAt(cluster, each.server)] }),
     );
@@ -42,7 +47,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
           message`${which}: ${outcomeText(alike)}`,
           unlistedSentence(facts, alike[0]),
           nextConnectionSentence(facts, soleClient(subjects), alike),
-          hosts.some(isShared) && plain('other clients run on that host too, and may have made these attempts'),
+          hosts.some(isShared) && plain('other clients run on that host too, and may have opened these connections'),
         ];
       },
     }),
@@ -70,11 +75,14 @@ function unlistedSentence({ brokers }: PageFacts, { broker }: Connection): Messa
   const listed = brokers.members.filter((each) => brokers.listeners.has(each));
   if (broker.nodeId !== null || listed.length === 0 || listed.some(({ servers }) => servers.length === 0)) return false;
   const addresses = listed.flatMap(({ servers }) => servers.map(say.server));
-  return message`that address is not one of the brokers that Metadata listed (${say.listed(addresses)}), so it comes from bootstrap.servers or from earlier Metadata`;
+  return message`that address is not one of the brokers that Metadata listed (${say.listed(addresses)}); clients get such an address from bootstrap.servers or from earlier Metadata`;
 }
 
-function beginningOf({ clientBytes, clientFirstBytes: bytes, attempts }: Connection): string {
-  if (clientBytes === 0) return attempts > 0 ? 'before the client sent anything' : 'after being idle since the start of the capture';
+const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes === 0 && attempts === 0;
+
+function beginningOf(connection: Connection): string {
+  const { clientBytes, clientFirstBytes: bytes } = connection;
+  if (clientBytes === 0) return wasIdle(connection) ? 'after being idle since the start of the capture' : 'before the client sent anything';
   return isProxyHeader(bytes)
     ? 'after a PROXY protocol header'
     : isTls(bytes)

@@ -17,6 +17,7 @@ import type { PageFacts } from './page-facts.ts';
 import { lagColumns, lagOver } from './partition-offsets.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
 import { count, quantityColumn } from './quantity.ts';
+import { abnormalSubjects } from './related-pages.ts';
 import { busiestClient, clientSection, volumeColumns } from './request-sections.ts';
 import { clientOption, groupOption, type Subjects, topicOption } from './subjects.ts';
 import { type Column, name, size, table, topicName } from './table.ts';
@@ -36,17 +37,19 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const isOfConfigs = facts.options.hasKey !== null || (isChosen && counts.length === 0);
   const errors = isOfConfigs ? null : errorSection(facts, subjects);
   const introduction = say.joined(', ', ...counts.map(([noun, all]) => say.counted(all.length, noun)));
+  const sections = [
+    ...(errors ? [findingSection(facts, isChosen ? subjects : null), isChosen ? errors : errorNote(errors)] : []),
+    ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
+    ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
+  ];
   return {
     title: isChosen ? choiceTitle(resources, counts.length > 0) : plain('Overview'),
     ...(isOfConfigs
       ? { introduction: [introduction] }
       : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts)], facts.flows)),
-    sections: [
-      ...(errors ? [findingSection(facts, isChosen ? subjects : null), isChosen ? errors : errorNote(errors)] : []),
-      ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
-      ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
-    ],
+    sections,
     related: [
+      ...abnormalSubjects([], sections),
       ...(largest ? [topicOption(largest)] : []),
       ...(clients.length > 0 ? busiestClient(facts.usages).map(clientOption) : []),
       ...groups.map(groupOption),

@@ -44,6 +44,7 @@ import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
 import { activitySection, identityOf, settingSection } from './profile-sections.ts';
 import { quantityText } from './quantity.ts';
+import { abnormalSubjects } from './related-pages.ts';
 import { brokerFollowerSection, leaderChangeSection, reassignmentSection, topicFollowerSection } from './replica-sections.ts';
 import { busiestClient, clientSection, destinationSection, requestSection } from './request-sections.ts';
 import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from './subjects.ts';
@@ -62,7 +63,11 @@ export function pageOf(facts: PageFacts, subjects: Subjects): Description {
     ...subjects.brokers.map((broker) => brokerPage(facts, broker)),
   ];
   const clusterId = [...subjects.topics, ...subjects.groups, ...subjects.brokers][0]?.clusterId;
-  return { ...page, title: say.joined(' of cluster ', page.title, !!clusterId && typed('cluster', clusterId)) };
+  return {
+    ...page,
+    title: say.joined(' of cluster ', page.title, !!clusterId && typed('cluster', clusterId)),
+    related: [...abnormalSubjects(page.title, page.sections), ...page.related],
+  };
 }
 
 /** `used` are the topics, groups and coordinators that the subjects use: their changes and failures matter to the subjects too. */

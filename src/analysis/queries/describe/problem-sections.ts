@@ -58,7 +58,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
   const found = findingsAbout(facts.options, subjects, used).filter(isListed);
-  if (found.length === 0) return { title: 'Findings', absent: 'known faults' };
+  if (found.length === 0) return { title: 'Findings', absent: 'known faults', note: plain('Other faults may show below.') };
   const timeOf = ({ linked: { finding } }: Found) =>
     finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
   const isProblem = ({ row }: Found) => row.severity === 'problem';
@@ -107,7 +107,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const title = 'Errors and closed connections';
   // The model keeps no failure for an error that is a normal step of the protocol.
   if (events.length + routine.length === 0) return { title, absent: 'unusual errors' };
-  const note = message`${events.length > 0 ? 'not listed, since usually routine' : 'only errors that are usually routine'}: ${say.listed(routine)}`;
+  const note = message`${events.length > 0 ? 'not listed, since usually routine' : 'only errors that are usually routine'}: ${say.joined(', ', ...routine)}`;
   return eventSection(facts, title, events, routine.length > 0 ? note : undefined);
 }
 
@@ -198,5 +198,6 @@ function recoverySentence(failures: NonEmpty<Failure>): Message | false {
     );
   if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
   const where = failures[0].topic === null ? '' : ' for the same partition';
-  return message`the next success${plain(where)} came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
+  const whose = unique(failures, ({ origin }) => origin.client).length === 1 ? "that client's" : "those clients'";
+  return message`${whose} next success${plain(where)} came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
 }

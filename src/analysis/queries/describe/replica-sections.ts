@@ -15,8 +15,11 @@ import { quantityColumn } from './quantity.ts';
 import { ABNORMAL, type Column, millis, name, nodeIds, numberRanges, offset, table } from './table.ts';
 
 const DELAY_NOTE = plain(
-  `"delay" is the median time from a Produce to the follower's Fetch that confirms it; acks=all waits for every follower that is in sync`,
+  `"delay" is the median time from a Produce to the follower's Fetch that confirms it, counted from its first Fetch at each leader; ` +
+    'acks=all waits for every follower that is in sync',
 );
+/** A follower in the same region confirms a batch within a few milliseconds. */
+const SLOW_FOLLOWER_MILLIS = 100;
 
 /** The columns for a row of replicas that have one follower and one leader. */
 function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs']): Column<NonEmpty<Replica>>[] {
@@ -40,7 +43,10 @@ function optionsFor(rows: readonly NonEmpty<Replica>[]) {
   return {
     note: rows.flat().some(({ row }) => row.delayMs) ? DELAY_NOTE : undefined,
     weightOf: (replicas: readonly Replica[]) =>
-      maxOf(replicas, ({ row }) => (row.isInSync === false ? ABNORMAL : 0) + (row.delayMs?.p50 ?? 0) + (row.lag ?? 0)),
+      maxOf(replicas, ({ row: { isInSync, delayMs, lag } }) => {
+        const delay = delayMs?.p50 ?? 0;
+        return (isInSync === false || delay >= SLOW_FOLLOWER_MILLIS ? ABNORMAL : 0) + delay + (lag ?? 0);
+      }),
   };
 }
 

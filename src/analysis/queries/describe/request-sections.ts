@@ -118,7 +118,7 @@ export function clientSection(
         of: (client) => connectionsLeftOpen(facts, connectionsOf(client)).length,
         isExtra: true,
       },
-      { heading: 'mostly', of: (client) => mainWork(flows.get(client)?.[0], usagesOf(client)), ...(connections && { isExtra: true }) },
+      { heading: 'main work', of: (client) => mainWork(flows.get(client)?.[0], usagesOf(client)), ...(connections && { isExtra: true }) },
     ],
     {
       weightOf: (client) => requestsOf(client) + connectionsOf(client).length,
@@ -130,15 +130,17 @@ export function clientSection(
 const clusterLookups = apiKeysOf('DescribeCluster');
 const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
 
-/** A client's largest flow, or else the API of most of its requests. */
+/** A client's largest flow, or else the APIs that it used most often. */
 function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): Message | null {
   if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
   const byApi = indexed(usages, ({ origin }) => origin.apiKey);
   const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
-  const all = [...byApi.keys()].sort((one, other) => countOf(other) - countOf(one));
+  const all = [...byApi.keys()];
   const work = all.filter((apiKey) => !preparingApis.has(apiKey));
-  const main = work.find((apiKey) => !clusterLookups.has(apiKey)) ?? work[0] ?? all[0];
-  return main === undefined ? null : say.api(main);
+  const candidates = [work.filter((apiKey) => !clusterLookups.has(apiKey)), work, all].find(({ length }) => length > 0);
+  if (candidates === undefined) return null;
+  const most = maxOf(candidates, countOf);
+  return say.listed(candidates.filter((apiKey) => countOf(apiKey) === most).map(say.api));
 }
 
 /** The client that sent the most requests; none if there are none. */

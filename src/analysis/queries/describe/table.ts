@@ -67,6 +67,7 @@ export function table<Item>(
     rows: shown.map(([item], index) => ({
       cells: columns.map(({ cells }) => cellText(cells[index] ?? null)),
       tone: toneOf?.(item),
+      isAbnormal: weightOf(item) >= ABNORMAL || toneOf?.(item) === 'bad',
     })),
     omittedLines: rows.length - shown.length + Math.max(0, stated.length - maxRows),
     facts: stated.slice(0, maxRows),

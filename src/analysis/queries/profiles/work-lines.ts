@@ -59,7 +59,7 @@ function writeLines({ writes, profile }: ClientFacts): Line[] {
   const clauses = [
     ifAny(total('recordsAborted'), 'of them were aborted'),
     ifAny(total('recordsRefused'), 'more were refused'),
-    ifAny(total('recordsDeduplicated'), 'more repeated a sequence number, so the broker acknowledged them without writing them'),
+    ifAny(total('recordsDeduplicated'), 'more repeated a sequence number, which the broker acknowledges without writing again'),
     hasNoAcks && message`no response confirms ${acks.length > 1 ? 'some of ' : ''}them (acks=0)`,
   ];
   const wrote = line(message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), ...clauses)}`, hasNoAcks && 'no-acks');

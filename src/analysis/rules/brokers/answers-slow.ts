@@ -1,9 +1,10 @@
 import type { NonEmpty } from '../../../base/collections.ts';
-import { isNonEmpty } from '../../../base/collections.ts';
+import { indexed, isNonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import type { Instant } from '../../../contract/time.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { Server } from '../../../origin/server.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
+import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
@@ -106,9 +107,6 @@ function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Fi
   const { words, fields } = describeWaits(cluster, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   const followed = needIsr ? group.map(({ origin }) => hasFollowers(cluster, origin)) : [];
-  // The outage of one listener also delays the others, such as the one that followers use.
-  const [{ origin, broker }] = group;
-  const outage = outageAt(cluster, server, origin.first, (each) => brokerOf(cluster, each) === broker);
   const shrunk = needIsr ? shrunkAfter(cluster, group[0]) : [];
   return {
     ...fields,
@@ -123,8 +121,20 @@ function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Fi
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,
     subjects: fields.about.clients,
-    explainedBy: [outage ?? server, ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+    explainedBy: [...outageAround(cluster, group), ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
   };
+}
+
+/**
+ * The outage of the same broker that began, lasted or had just ended during most of the waits. The outage of one listener also delays the
+ * others, such as the one that followers use.
+ */
+function outageAround(cluster: Cluster, group: NonEmpty<Wait>): Outage[] {
+  const byOutage = indexed(group, ({ origin, broker }) => {
+    const at = (time: Instant) => outageAt(cluster, origin.server, time, (each) => brokerOf(cluster, each) === broker, RECOVERY_MILLIS);
+    return at(origin.first) ?? at(origin.last);
+  });
+  return [...byOutage].flatMap(([outage, { length }]) => (outage !== undefined && length * 2 > group.length ? outage : []));
 }
 
 /**

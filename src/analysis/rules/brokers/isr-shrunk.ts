@@ -55,7 +55,8 @@ function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Fin
   const verb = periods.every(({ before }) => before !== null) ? 'left' : 'was missing from';
   const isOne = partitions.length === 1;
   return {
-    title: message`${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
+    // A capture rarely lists all partitions of a broker.
+    title: message`at least ${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
     text: [
       message`${say.broker(broker)} ${verb} the ISR of ${say.partitions(partitions)}`,
       stillOut.length === 0

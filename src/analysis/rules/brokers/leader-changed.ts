@@ -6,7 +6,7 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { hasUnknownFormerLeaders, type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
+import { type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -31,20 +31,20 @@ export const leaderChanged: Rule = {
     const planned = indexed(adminOperations(cluster), (each) =>
       each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
     );
+    /** The outage, or the position of the admin request, that explains a move. */
     const causeOf = ({ partition, from, to }: LeaderMove) => {
       const outage = outageBehind(cluster, from.leader, to);
-      const request = planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first;
-      const isBeforeOutage = outage && request && isAfter(outage.first, to.since) && elapsed(request, to.since) < PROPAGATION_MILLIS;
-      return (isBeforeOutage ? request : outage) ?? request ?? outageBehind(cluster, to.leader, to);
+      const requested = planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first;
+      // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
+      if (outage && requested && isAfter(outage.first, to.since) && elapsed(requested, to.since) < PROPAGATION_MILLIS) return requested;
+      return outage ?? requested ?? outageBehind(cluster, to.leader, to);
     };
     for (const [cause, all] of indexed(leaderMoves(cluster), causeOf)) {
-      const outage = cause !== undefined && 'nodeId' in cause ? cause : null;
-      for (const group of grouped(all, ({ to, oldLeader }) => [to.leader < 0, to.leader === outage?.nodeId, oldLeader.clusterId])) {
+      const failedNodeId = cause !== undefined && 'nodeId' in cause ? cause.nodeId : undefined;
+      for (const group of grouped(all, ({ to, oldLeader }) => [to.leader < 0, to.leader === failedNodeId, oldLeader.clusterId])) {
         const shownBy = group.flatMap(({ to }) => to.sign?.first.apiKey ?? []);
-        const [{ from, oldLeader }] = group;
-        const mayBeMore = outage?.nodeId === from.leader && hasUnknownFormerLeaders(cluster, oldLeader, outage.first);
         yield {
-          ...describe(cluster, group, mayBeMore),
+          ...describe(cluster, group),
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
           ...aboutResource(group[0].partition.topic),
@@ -72,7 +72,7 @@ export const leaderChanged: Rule = {
 };
 
 /** Either all of `moves` end with a leader, or none does. */
-function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>, mayBeMore: boolean): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
+function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
   const partitions = unique(moves, ({ partition }) => partition);
   const topics = unique(partitions, ({ topic }) => topic);
   const oldLeaders = unique(moves, ({ oldLeader }) => oldLeader);
@@ -80,11 +80,9 @@ function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>, mayBeMore: bool
   const newLeaders = unique(moves, ({ newLeader }) => newLeader).filter((broker) => broker !== null);
   if (newLeaders.length > 0) {
     return {
-      title: message`${mayBeMore ? message`at least ${say.counted(partitions.length, 'partition')}` : which} got a new leader`,
-      text: [
-        message`the leadership of ${which} moved from ${say.brokers(oldLeaders)} to ${say.brokers(newLeaders)}`,
-        mayBeMore && message`the capture doesn't show who had led some other partitions with a replica on ${say.brokers(oldLeaders)}`,
-      ],
+      // A capture rarely shows the leaders of all topics, both before and after a change.
+      title: message`${topics.length > 1 ? 'at least ' : ''}${which} got a new leader`,
+      text: [message`the leadership of ${which} moved from ${say.brokers(oldLeaders)} to ${say.brokers(newLeaders)}`],
       about: { brokers: [...oldLeaders, ...newLeaders], topics },
     };
   }

@@ -36,7 +36,7 @@ export const replicasShort: Rule = {
         text: [
           message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
           alike.some((each) => acceptedAcksAll(cluster, each.topic, each.required.at))
-            ? message`a write with acks=all was still accepted, with only ${say.counted(replicas, 'replica')}`
+            ? message`a write with acks=all was still accepted, with only ${say.counted(replicas, 'replica')}: since Kafka 3.7, a leader requires no more replicas than the partition has`
             : plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
         ],
         about: { topics, configKeys: [KEY] },

@@ -41,10 +41,11 @@ function describe(losses: NonEmpty<Loss>): Finding {
   const count = sumOf(losses, ({ records }) => records);
   const byPartition = [...indexed(losses, (each) => each.partition).values()];
   const clients = say.clients(origins.map(({ client }) => client));
+  const setting = message`acks=${acks === -1 ? 'all' : acks}`;
   return findingFrom(origins, {
-    title: message`${topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics)} lost at least ${say.counted(count, 'acknowledged record')}`,
+    title: message`${topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics)} lost at least ${say.counted(count, 'acknowledged record')} written with ${setting}`,
     text: [
-      message`${say.broker(acknowledgedBy)} acknowledged ${say.counted(count, 'record')} that ${clients} wrote with acks=${acks === -1 ? 'all' : acks}`,
+      message`${say.broker(acknowledgedBy)} acknowledged ${say.counted(count, 'record')} that ${clients} wrote with ${setting}`,
       ...byPartition.slice(0, NAMED_PARTITIONS).map(offsetsOf),
       byPartition.length > NAMED_PARTITIONS &&
         message`the rest were in ${say.counted(byPartition.length - NAMED_PARTITIONS, 'other partition')}`,
