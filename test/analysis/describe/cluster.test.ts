@@ -209,7 +209,28 @@ const stored = (attributes: number) => {
 
 /** A title, the options, the capture, what the page says, and what it doesn't. */
 const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
-  ["a topic's followers", ORDERS, slowFollower, /Followers .* 0 2 yes 10 0 10 ms 10 ms .*0 3 yes 10 0 500 ms 500 ms/],
+  ["a topic's followers, the slow one first", ORDERS, slowFollower, /Followers .* 0 3 yes 10 0 500 ms 500 ms .*0 2 yes 10 0 10 ms 10 ms/],
+  ["the command for a slow follower's page", ORDERS, slowFollower, /Related: \S+ describe --resource broker:3 /],
+  [
+    'a slow follower, and not itself, as related to its leader',
+    broker(1),
+    slowFollower,
+    /Related: \S+ describe --resource broker:3 /,
+    /broker:1 /,
+  ],
+  [
+    'all APIs that a client used equally often',
+    [],
+    [shop(reassigns, listReassignments(2))],
+    /main work:? .*AlterPartitionReassignments and ListPartitionReassignments/,
+  ],
+  [
+    "no idle connection that another process of the client's host may have closed",
+    SHOP,
+    [shop(ordersMetadata(0)), { client: '10.0.0.9:40001', script: [], handshake: false, closedBy: 'client', closedAt: 5 }],
+    /No known faults, unusual errors/,
+    /being idle/,
+  ],
   ["a broker's followers and topics", broker(1), slowFollower, /Topics .* orders \[0\] 10 .* broker 1 broker 3 1 0 500 ms/],
   [
     'a leader change',
@@ -371,7 +392,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
       connectionFrom('shop', [produce(1, { 'orders-0': { errorCode: 10, records: [batch(3)] } })], { handshake: false }),
       shop(ordersMetadata(2), writes(3, 0)),
     ],
-    /The next success for the same partition came 2 s later/,
+    /That client's next success for the same partition came 2 s later/,
   ],
   [
     "a lost fetch session's next success at its own broker",
@@ -380,7 +401,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
       shop(changed(fetch(1, {}, {}), {}, { errorCode: 70 }), fetch(3, {}, {})),
       connectionFrom('shop', [fetch(2, {}, {})], { server: '10.0.0.2:9092' }),
     ],
-    /FETCH_SESSION_ID_NOT_FOUND.* The next success came 2 s later/,
+    /FETCH_SESSION_ID_NOT_FOUND.* That client's next success came 2 s later/,
   ],
   [
     "a closed connection of a topic's client, whose last request named no topic",

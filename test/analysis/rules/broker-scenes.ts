@@ -155,7 +155,7 @@ export const brokerScenes: readonly Scene[] = [
     about: 'a replica leaves, unlike one that is reassigned',
     trigger: [monitor, connectionFrom('ui', [ordersMetadata(10, { isrNodes: [1, 2] })])],
     script:
-      'notice: 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
+      'notice: At least 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
     nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {

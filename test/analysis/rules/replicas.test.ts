@@ -34,7 +34,7 @@ const adding = (...addingReplicas: number[]) => {
 
 const lacksThree: State = [1, [1, 2, 3], [1, 2]];
 const hasTwo: State = [1, [1, 2], [1, 2]];
-const UNDER_REPLICATED = '1 partition was under-replicated while broker 3 was out of sync';
+const UNDER_REPLICATED = 'At least 1 partition was under-replicated while broker 3 was out of sync';
 const partition = (words: string) => `Partition 0 of topic "orders" ${words}`;
 
 // biome-ignore format: a table
@@ -94,14 +94,17 @@ test('late responses are related to followers only if the topic has some', async
 
 test('a kill is one problem, although idle connections are first seen by their FIN', async (t) => {
   t.deepEqual(await problemsIn(recording('killed-with-idle-connections')), [
-    'Topic "meters9" lost at least 13 acknowledged records',
+    'Topic "meters9" lost at least 13 acknowledged records written with acks=1',
     'Broker 1 stopped abruptly',
   ]);
 });
 
 test("a kill is one problem, although the followers' connections close 3 s later", async (t) => {
   const capture = recording('killed-while-cut-off');
-  t.deepEqual(await problemsIn(capture), ['Topic "meters1" lost at least 14 acknowledged records', 'Broker 2 stopped abruptly']);
+  t.deepEqual(await problemsIn(capture), [
+    'Topic "meters1" lost at least 14 acknowledged records written with acks=1',
+    'Broker 2 stopped abruptly',
+  ]);
   t.deepEqual(await textsOf('connection-refused', capture), []);
 });
 
@@ -133,7 +136,7 @@ test('a freeze just after an election and a reassignment has its own effects, an
   const freeze = findings.find(({ code }) => code === 'broker-unresponsive');
   const effects = findings.filter(({ code, causedBy }) => causedBy === freeze?.id && /isr|leader/.test(code));
   t.like(effects, [
-    { title: '4 partitions were under-replicated while broker 1 was out of sync' },
+    { title: 'At least 4 partitions were under-replicated while broker 1 was out of sync' },
     { text: 'The leadership of partition 0 of topic "orders878400629" moved from broker 1 to broker 3.' },
   ]);
 });
@@ -142,7 +145,26 @@ test('a stop ends when the broker fetches again, and its time out of sync when i
   const findings = await findingsIn(recording('restarted-follower-leads'));
   const endOf = (title: RegExp) => findings.find((each) => title.test(each.title ?? ''))?.lastTime?.slice(11, 21);
   t.deepEqual([endOf(/^Broker 3 handed over/), endOf(/broker 3 was out of sync/)], ['06:55:52.6', '06:56:01.8']);
-  t.truthy(endOf(/^At least 3 partitions got a new leader/));
+  t.truthy(endOf(/^At least 3 partitions of 3 topics got a new leader/));
+});
+
+test('a stop ends when the broker is back in an ISR, although clients return later', async (t) => {
+  const texts = await textsOf('broker-stopped', 'test/data/cluster/healthy-rolling-restart.pcap.gz');
+  t.deepEqual(texts.map((text) => /back within (\S+) s/.exec(text)?.[1]).sort(), ['11.3', '11.6', '12']);
+});
+
+test('late responses long before and after a freeze are not its effect', async (t) => {
+  const findings = await findingsIn(recording('flink-restored-from-savepoint'));
+  t.true(findings.some(({ code }) => code === 'broker-unresponsive'));
+  t.deepEqual(
+    findings.filter(({ code }) => code === 'answers-slow').map(({ causedBy }) => causedBy ?? null),
+    [null],
+  );
+});
+
+test('a server that never responded is not called a broker', async (t) => {
+  const [text = ''] = await textsOf('closed-unanswered', recording('haproxy-sends-proxy-header'));
+  t.regex(text, /Server 10\.62\.0\.5:9094 closed/);
 });
 
 test('a replica that does not return is out of sync until its last listing', async (t) => {

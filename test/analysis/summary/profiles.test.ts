@@ -327,7 +327,7 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
       ),
     ],
     [],
-    /1 record .*; 2 more repeated a sequence number, so the broker acknowledged them without writing them/,
+    /1 record .*; 2 more repeated a sequence number, which the broker acknowledges without writing again/,
   ],
   'a producer that asks for its id before the brokers': [
     [closed(app(1, initProducerId(0, ''), brokers(1), write(2))), app(2, initProducerId(5, ''), brokers(6), write(7))],
