@@ -14,7 +14,7 @@ import { withoutManual } from './without-manual.ts';
 // The Content Security Policy allows the page's one script and one style by their hashes and forbids everything else, so text from a
 // capture can't run as code, and no data leaves the page.
 //
-// To keep the file below 520 KB, the worker is stored as zstd in base85, without the texts that only `explain` prints
+// To keep the file below 600 KB, the worker is stored as zstd in base85, without the texts that only `explain` prints
 // (tools/without-manual.ts).
 
 /** The licence files of the bundled packages, which every copy of the page must include. */

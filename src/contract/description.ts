@@ -18,30 +18,31 @@ export interface LastValueRow extends ResourceMembers, KnownValue {
   readonly isOutdated: boolean;
 }
 
+/** A row of `describe`. */
 export type DescribeRow = FindingRow | LastValueRow | HistoryRow | ProfileRow | TrafficRow | BrokerRow | ReplicaRow;
 
-/** A page of `describe`. It is for people, and not part of the output contract. */
-export interface Description {
-  readonly title: Message;
+/** A page of `describe`. It is for people, and not part of the output contract. The HTML report has its own kind of `Text`. */
+export interface Description<Text = Message> {
+  readonly title: Text;
   /** The lines below the title. */
-  readonly introduction: readonly Message[];
+  readonly introduction: readonly Text[];
   /** What the capture lacks. */
-  readonly caveats?: readonly Message[];
-  readonly sections: readonly Section[];
+  readonly caveats?: readonly Text[];
+  readonly sections: readonly Section<Text>[];
   /** The options of `describe` that lead to related pages. */
   readonly related: readonly (readonly string[])[];
 }
 
 /** A table, and the facts that don't fit its columns. */
-export interface Section {
+export interface Section<Text = Message> {
   readonly title: string;
   /** Shown beside the title. A section with nothing else is just that line. */
-  readonly note?: Message | undefined;
+  readonly note?: Text | undefined;
   readonly columns?: readonly SectionColumn[];
-  readonly rows?: readonly SectionRow[];
+  readonly rows?: readonly SectionRow<Text>[];
   /** How many further rows and facts there are. */
   readonly omittedLines?: number;
-  readonly facts?: readonly Message[];
+  readonly facts?: readonly Text[];
   /** The last column holds sentences, which go beside the other cells or below them. */
   readonly prose?: boolean | 'below';
   /**
@@ -58,9 +59,25 @@ export interface SectionColumn {
   readonly isExtra?: boolean;
 }
 
-export interface SectionRow {
-  readonly cells: readonly Message[];
+export interface SectionRow<Text = Message> {
+  readonly cells: readonly Text[];
   readonly tone?: 'bad' | 'notable' | 'muted' | undefined;
   /** The row shows something wrong, so the pages of the subjects that it names are worth reading next. */
   readonly isAbnormal?: boolean;
+}
+
+/** The rows of each section, unless the page is printed in full. */
+export const SECTION_ROWS = 20;
+
+/** Whether a section is left out of its page, or only named in {@link absenceText}. */
+export function isBlank({ absent, rows = [], facts = [], note }: Section<readonly unknown[]>): boolean {
+  return absent !== undefined || (rows.length + facts.length === 0 && !note?.length);
+}
+
+/** `No known faults, unusual errors or changes were seen.` */
+export function absenceText<Text>(absent: readonly Section<Text>[], textOf: (note: Text) => string): string {
+  const nouns = absent.map((section) => section.absent);
+  const last = nouns.pop();
+  const notes = absent.flatMap(({ note }) => (note ? textOf(note) : []));
+  return [`No ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`, ...notes].join(' ');
 }

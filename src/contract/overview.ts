@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { ProfileLine } from './profile-row.ts';
+import type { Description } from './description.ts';
 import type { FindingRow } from './rows.ts';
 
 // The data that the `report` page shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
@@ -10,8 +10,15 @@ export interface TimeSpan {
   readonly end: number;
 }
 
-/** Connects a finding to the lines, lanes and table rows that it is about. */
+/** Connects a finding to the lines, lanes and table rows that it is about, and a name to its page. */
 export type SubjectKey = `${'topic' | 'group' | 'client' | 'host' | 'broker' | 'error' | 'config'} ${string}` | 'others';
+
+/** A sentence or a table cell, in which the names of subjects are kept apart so that they can be links. */
+export type LinkedText = readonly (string | readonly [name: string, subject: SubjectKey])[];
+
+export function unlinked(text: LinkedText): string {
+  return text.map((part) => (typeof part === 'string' ? part : part[0])).join('');
+}
 
 /** A value for each interval of the time axis; null where the capture doesn't show one. */
 export type Values = readonly (number | null)[];
@@ -26,27 +33,39 @@ export interface Overview {
   readonly network: readonly Lane[];
   readonly charts: readonly Chart[];
   readonly topics: readonly TopicTraffic[];
-  readonly clients: readonly ClientProfile[];
+  /** The clients that match the filter, the unusual ones first. */
+  readonly clients: readonly ClientTraits[];
   /** Topic names by topic id. */
   readonly topicNames: Readonly<Record<string, string>>;
   /** The numbers of items that were left out for lack of space, keyed by a singular noun. */
   readonly omitted: Readonly<Record<string, number>>;
 }
 
-/** A `profile` row in words. */
-export interface ClientProfile {
-  readonly title: string;
-  /** The client's software and principal. */
-  readonly identity: string;
-  readonly lines: readonly ProfileLine[];
-  readonly settings: string;
+export interface ClientTraits extends Pick<Series, 'name' | 'subject'> {
+  /** `did not commit, restarted`; empty if nothing is unusual. */
+  readonly traits: string;
+}
+
+/** A topic, group, client, host or broker that `describe` has a page for. */
+export interface SubjectPage {
+  readonly name: string;
+  /** Its own key, and then those of other names that lead to it, such as a broker's addresses. Several pages can share those. */
+  readonly subjects: readonly [SubjectKey, ...SubjectKey[]];
+  /** The arguments of the command that prints the page. */
+  readonly see: readonly string[];
+  /** Null if the report has no room for it. */
+  readonly content: PageContent | null;
+}
+
+export interface PageContent extends Omit<Description<LinkedText>, 'related'> {
+  readonly related: readonly SubjectKey[];
 }
 
 export type PacketId = Pick<PacketPosition, 'capture' | 'number'>;
 
 /** A statement, with the packet that is its evidence. */
 export interface Claim {
-  readonly text: string;
+  readonly text: LinkedText;
   readonly at: PacketId | null;
 }
 
@@ -64,7 +83,7 @@ export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'sever
 export interface Mark extends Claim {
   readonly time: number | null;
   /** Who sent the request; null if the request isn't in the capture. */
-  readonly by: string | null;
+  readonly by: LinkedText | null;
   /** A short text for the timeline. For a config change it begins with the key. */
   readonly label: string;
   /** The labels of harmful changes take priority over other labels. */

@@ -28,11 +28,18 @@ export function unusualFirst(rows: Iterable<ProfileRow>): ProfileRow[] {
   return [...rows].sort((one, other) => rank(one) - rank(other));
 }
 
-/** `billing on 10.0.0.8: did not commit, restarted` */
-export function profileTitle({ clientId, client, unusual, reads, writes }: ProfileRow): string {
+/** `did not commit, restarted` */
+export function traitsText({ unusual, reads, writes }: ProfileRow): string {
   const words = reads.length > 0 && writes.length === 0 ? { ...traitWords, aborts: 'read aborted records' } : traitWords;
-  const reasons = unusual.slice(0, NAMED_TRAITS).map((trait) => words[trait]);
-  return `${clientId || '(no client id)'} on ${client}${reasons.length > 0 ? `: ${reasons.join(', ')}` : ''}`;
+  return unusual
+    .slice(0, NAMED_TRAITS)
+    .map((trait) => words[trait])
+    .join(', ');
+}
+
+/** `billing on 10.0.0.8: did not commit, restarted` */
+export function profileTitle(row: ProfileRow): string {
+  return `${row.clientId || '(no client id)'} on ${row.client}${row.unusual.length > 0 ? `: ${traitsText(row)}` : ''}`;
 }
 
 /**

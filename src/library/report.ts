@@ -1,25 +1,37 @@
 import { Activity } from '../analysis/model/activity.ts';
+import { Details } from '../analysis/model/details/details.ts';
+import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
+import { Labels, type ShowMessage } from '../analysis/queries/overview/labels.ts';
 import { overviewOf } from '../analysis/queries/overview/overview.ts';
+import { subjectPages } from '../analysis/queries/overview/subject-pages.ts';
 import { activityReader } from '../analysis/read/activity.ts';
+import { everySubjectReaders } from '../analysis/read/details/every-subject.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
-import { contextReader, stepReader } from '../analysis/read/steps.ts';
+import type { Reader } from '../analysis/read/reader.ts';
+import { stepReader } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { pageSteps } from '../analysis/trace/page-steps.ts';
 import { Tracer } from '../analysis/trace/tracer.ts';
-import { type Message, messageText, withMessages } from '../contract/message.ts';
-import type { Overview } from '../contract/overview.ts';
+import { SECTION_ROWS } from '../contract/description.ts';
+import { messageText } from '../contract/message.ts';
+import type { Overview, SubjectPage } from '../contract/overview.ts';
 import type { SummaryRecord } from '../contract/records.ts';
 import type { PageSteps } from '../contract/step-row.ts';
 import type { DecodedExchangeSink } from '../dissection/interfaces.ts';
-import type { Filter } from '../filters/filter.ts';
+import { Filter } from '../filters/filter.ts';
 import { MAX_PAGE_TRACE_BYTES } from '../limits.ts';
+import { PacketNames } from '../origin/instants.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Exchange } from '../pipeline/kafka/exchange.ts';
 import type { Redactor } from '../redact/redactor.ts';
 import { analysisPass } from './answer.ts';
 import type { Pass } from './reading.ts';
 
 /** Keeps a sample of exchanges for the page. It prefers those that are the evidence for findings and changes. */
 interface Sample extends DecodedExchangeSink {
+  preview(decoded: DecodedExchange): void;
+  skips(exchange: Exchange): boolean;
   prove(claims: readonly (Overview['findings'][number] | Overview['marks'][number])[]): void;
 }
 
@@ -28,43 +40,79 @@ interface ReportSource {
   readonly captures: readonly string[];
   readonly filter?: Filter | null;
   readonly redactor?: Redactor | null;
+  /** Returns the format of the times on pages. */
+  clockOf(record: SummaryRecord): (time: string | null) => string;
   read(pass: Pass): Promise<SummaryRecord>;
   /** Called between the two passes. Don't keep the scope, or the model's memory can't be freed. */
   onAnalysed?(scope: Scope): void;
-  /** Null if the captures can be read only once, as from a pipe. */
-  readonly readAgain: ((pass: Pass) => Promise<unknown>) | null;
+  /** Null if the captures can be read only once, as from a pipe. Resolves to false if the pass was interrupted. */
+  readonly readAgain: ((pass: Pass) => Promise<boolean>) | null;
 }
+
+type Contents = Overview & PageSteps & { readonly pages: readonly SubjectPage[] };
 
 /**
  * Reads the data of a report. Which exchanges are the evidence for the findings is known only at the end, so files are read a second time
- * for the sample and the trace steps. For a pipe, the evidence is looked up among the exchanges that were sampled in the only pass.
+ * for the sample. For a pipe, the evidence is looked up among the exchanges that were sampled in the only pass.
  */
-export async function readReport(source: ReportSource, sample: Sample): Promise<{ record: SummaryRecord; overview: Overview & PageSteps }> {
-  const { filter = null, redactor, readAgain } = source;
+export async function readReport(source: ReportSource, sample: Sample): Promise<{ record: SummaryRecord; overview: Contents }> {
+  const { filter = null, readAgain } = source;
   const sampling = { apis: 'all', filter, exchanges: sample } as const;
-  const tracer = new Tracer(new Scope(filter), { show: redactor?.value, maxBytes: MAX_PAGE_TRACE_BYTES });
-  const { record, overview } = await (readAgain ? analyse(source, null, {}) : analyse(source, tracer, sampling));
+  const preview: Reader = { readsMalformed: true, every: ({ decoded }) => sample.preview(decoded) };
+  const { record, overview, pages } = await (readAgain ? analyse(source, {}, [preview]) : analyse(source, sampling, []));
+  const contents = { ...overview, pages: pages ?? (await pagesOfFilteredReport(source, record, overview)) };
   sample.prove([...overview.findings, ...overview.marks]);
-  if (readAgain) {
-    const { observer } = analysisPass(tracer.scope, [contextReader((client) => tracer.follows(client)), stepReader(tracer)]);
-    await readAgain({ ...sampling, observer, namesTopics: true });
-    observer.snapshot(record);
-  }
-  const { steps, stepsNote } = pageSteps(tracer, tracer.scope.cluster);
-  return { record, overview: { ...overview, steps: steps.map((step) => redactor?.row(step) ?? step), stepsNote } };
+  await readAgain?.({ ...sampling, namesTopics: true, skips: (exchange) => sample.skips(exchange) });
+  return { record, overview: contents };
 }
 
-/** Builds the model of `summary` and the chart series. With files, the model is dropped on return, which frees memory for the sample. */
-async function analyse({ captures, filter = null, redactor, read, onAnalysed }: ReportSource, tracer: Tracer | null, pass: Pass) {
+/**
+ * Builds the model of `summary`, the chart series, the trace steps and, unless the filter selects by more than time, the pages. The model
+ * is dropped on return, which frees memory for the sample. `others` also read the exchanges that match the filter.
+ */
+async function analyse(source: ReportSource, pass: Pass, others: readonly Reader[]) {
+  const { captures, filter = null, redactor, read, onAnalysed } = source;
+  const scope = new Scope(filter);
   const activity = new Activity();
-  const scope = tracer?.scope ?? new Scope(filter);
-  // Like the tables, the charts count only the exchanges that match the filter.
-  const charts = activityReader(activity);
-  const readers = tracer ? [...allReaders, stepReader(tracer)] : allReaders;
-  const { observer, report } = analysisPass(scope, filter ? readers : [...readers, charts], { ...allCountReaders, requests: [charts] });
-  const record = await read({ ...pass, filter, observer, report });
-  const show = (text: Message) => redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
-  const overview = overviewOf(observer.finish(record), activity, { captures, scope, show, showRow: (row) => redactor?.row(row) ?? row });
+  const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_PAGE_TRACE_BYTES });
+  const details = filter === null || filter.isTimeOnly ? new Details(scope.cluster) : null;
+  const ofMatches = [activityReader(activity), ...others];
+  const { observer, report } = analysisPass(
+    scope,
+    [...allReaders, stepReader(tracer), ...(details ? everySubjectReaders(details, scope) : []), ...(filter ? [] : ofMatches)],
+    { ...allCountReaders, requests: [...allCountReaders.requests, ...ofMatches] },
+  );
+  const record = await read({ ...pass, filter, observer, report, namesTopics: true });
+  const cluster = observer.finish(record);
+  const { steps, stepsNote } = pageSteps(tracer, cluster);
+  const overview = {
+    ...overviewOf(cluster, activity, { captures, scope, show: showOf(source) }),
+    steps: steps.map((step) => redactor?.row(step) ?? step),
+    stepsNote,
+  };
   onAnalysed?.(scope);
-  return { record, overview };
+  return { record, overview, pages: details && pagesOf(source, scope, details, record, overview) };
+}
+
+/** As in `describe`, a page counts all exchanges of the time window. Under any other filter, that needs a pass of its own. */
+async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord, overview: Overview): Promise<SubjectPage[]> {
+  if (source.readAgain === null) return [];
+  const { since, until, localTime } = source.filter?.options ?? {};
+  const scope = new Scope(Filter.of({ since, until, localTime }));
+  const details = new Details(scope.cluster);
+  const { observer } = analysisPass(scope, [...allReaders, ...everySubjectReaders(details, scope)], allCountReaders);
+  if (!(await source.readAgain({ observer, namesTopics: true }))) return [];
+  observer.finish(record);
+  return pagesOf(source, scope, details, record, overview);
+}
+
+function pagesOf(source: ReportSource, scope: Scope, details: Details, record: SummaryRecord, overview: Overview): SubjectPage[] {
+  const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), hasKey: null };
+  // The browser has no manual of the config keys, and a dropped capture must give the same report as the command.
+  const facts = new PageFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
+  return subjectPages(facts, new Labels(scope.cluster, showOf(source)), overview, source.filter?.isTimeOnly === false);
+}
+
+function showOf({ redactor }: ReportSource): ShowMessage {
+  return (text) => redactor?.message(text) ?? messageText(text);
 }

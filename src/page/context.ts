@@ -1,6 +1,6 @@
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import type { OverviewFinding, SubjectKey, TimeSpan } from '../contract/overview.ts';
+import type { OverviewFinding, SubjectKey, SubjectPage, TimeSpan } from '../contract/overview.ts';
 import type { MessageView } from '../output/page/message-view.ts';
 import type { ListedExchange, Report } from '../output/page/report.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
@@ -19,6 +19,8 @@ export interface PageState {
   readonly view: View;
   /** Null while the `report` command renders the static HTML. */
   readonly browser: Browser | null;
+  /** The pages that each name leads to. */
+  readonly pages: ReadonlyMap<SubjectKey, readonly SubjectPage[]>;
   readonly axis: TimeAxis;
   readonly selection: TimeSpan | null;
   /** The part of `axis` that the timeline shows: the selection, or all of it. */

@@ -3,7 +3,7 @@
 // analysis/queries/overview/ computes the report's findings, timeline lanes and chart series from the cluster model. A second pass over the
 // captures collects the exchanges that are their evidence (output/page/). The views in views/ are Preact components (https://preactjs.com)
 // of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx), because a chart library would take the empty
-// page over its limit of 520 KB.
+// page over its limit of 600 KB.
 //
 // The `report` command renders the same views into the file, for readers without scripts (fill-page.tsx). Captures dropped on the page are
 // read by a Web Worker (worker.ts). The terminal and the page draw message trees from the same rows (output/tree/message-rows.ts).
@@ -14,12 +14,10 @@ import type { PageData, Report, StoredFrame } from '../output/page/report.ts';
 import type { Browser } from './context.ts';
 import { Dissector, unpacked } from './dissector.ts';
 import { titleOf } from './format.ts';
-import { fragmentOf, parseView, type View } from './view.ts';
+import { useView } from './use-view.ts';
+import { parseView } from './view.ts';
 import { FileButton } from './views/controls.tsx';
 import { ReportPage } from './views/report-page.tsx';
-
-/** Debounces URL updates. Safari refuses more than 100 in 10 seconds, which holding down a key would exceed. */
-const URL_DELAY_MILLIS = 120;
 
 function App({ embedded }: { readonly embedded: PageData | null }) {
   const [data, setData] = useState(embedded);
@@ -49,7 +47,7 @@ function App({ embedded }: { readonly embedded: PageData | null }) {
       void read([...(event.dataTransfer?.files ?? [])]);
     };
     if (data === null || progress !== null) return;
-    document.title = `${titleOf(data.report)} – kafka-dissect`;
+    document.title = [view.page, titleOf(data.report), 'kafka-dissect'].filter(Boolean).join(' – ');
     document.documentElement.dataset['ready'] = titleOf(data.report);
   });
 
@@ -73,17 +71,6 @@ function App({ embedded }: { readonly embedded: PageData | null }) {
       )}
     </>
   );
-}
-
-/** The view, kept in step with the URL's fragment. */
-function useView(): [View, Browser['setView']] {
-  const [view, setView] = useState(() => parseView(location.hash));
-  useEffect(() => addEventListener('hashchange', () => setView(parseView(location.hash))), []);
-  useEffect(() => {
-    const timer = setTimeout(() => history.replaceState(null, '', fragmentOf(view)), URL_DELAY_MILLIS);
-    return () => clearTimeout(timer);
-  }, [view]);
-  return [view, (change) => setView((before) => ({ ...before, ...change }))];
 }
 
 function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: PageData, dissector: Dissector): Browser['message'] {

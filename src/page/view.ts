@@ -8,6 +8,9 @@ type IsolatedSeries = { readonly [Kind in Chart['kind']]: string };
  * there.
  */
 export interface View extends IsolatedSeries {
+  /** The subject whose page is shown in place of the report, and the search in the list of names. */
+  readonly page: string;
+  readonly names: string;
   readonly finding: string;
   /** The selected time, in seconds from the first packet: `12.5-31`. */
   readonly time: string;
@@ -30,6 +33,8 @@ export interface View extends IsolatedSeries {
 }
 
 const blank: View = {
+  page: '',
+  names: '',
   finding: '',
   time: '',
   topics: '',

@@ -5,7 +5,7 @@ import { readReport } from '../library/report.ts';
 import type { ReadSettings } from '../library/settings.ts';
 import { ExchangeSample } from '../output/page/exchange-sample.ts';
 import { messageView } from '../output/page/message-view.ts';
-import { pageData } from '../output/page/page-data.ts';
+import { pageClock, pageData } from '../output/page/page-data.ts';
 import type { PageData } from '../output/page/report.ts';
 import { messages } from '../protocol/schema/messages/messages.ts';
 import { Schemas } from '../protocol/schema/schemas.ts';
@@ -38,8 +38,9 @@ async function read(files: readonly File[]): Promise<PageData> {
   const inputs = files.map((file): CaptureInput => ({ name: file.name, blob: file })) as unknown as readonly NodeInput[];
   const size = files.reduce((sum, file) => sum + file.size, 0);
   const reader = (index: 0 | 1) => (pass: Pass) => observe(inputs, withProgress(size, index), pass);
+  const readAgain = (pass: Pass) => reader(1)(pass).then(() => true);
   const sample = new ExchangeSample();
-  const { record, overview } = await readReport({ captures, read: reader(0), readAgain: reader(1) }, sample);
+  const { record, overview } = await readReport({ captures, clockOf: pageClock, read: reader(0), readAgain }, sample);
   return pageData({ captures, record, inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] }, overview, sample);
 }
 

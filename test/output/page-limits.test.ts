@@ -33,7 +33,7 @@ test('beyond MAX_PAGE_EXCHANGES the common exchanges are thinned out evenly, and
   const add = (id: number) =>
     sample.exchange({ ...common, exchange: { ...common.exchange, correlationId: id, request: { ...request, first: at(id) } } });
   const proofs = [1, 2, 3, 4, 5, 6];
-  sample.prove(proofs.map((id) => ({ text: '', at: at(id) })));
+  sample.prove(proofs.map((id) => ({ text: [], at: at(id) })));
   range(MAX_PAGE_EXCHANGES).forEach(add);
   t.is(sample.all().length, MAX_PAGE_EXCHANGES);
   sample.exchange(exchangeOf({ response: null, reason: 'connection-reset' }));

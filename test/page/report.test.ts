@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { basename, dirname } from 'node:path';
 import test from 'ava';
-import type { Chart } from '../../src/contract/overview.ts';
+import { type Chart, unlinked } from '../../src/contract/overview.ts';
 import { endpointsFilter } from '../../src/contract/wireshark-filter.ts';
 import { summary } from '../../src/index.ts';
 import type { MessageView } from '../../src/output/page/message-view.ts';
@@ -139,7 +139,7 @@ test('a config has one lane, however many brokers describe it', async (t) => {
     [['retention.ms', '7 days', '1 hour']],
   );
   t.deepEqual(
-    report.marks.map(({ by: client, time }) => [client, time]),
+    report.marks.map(({ by, time }) => [by && unlinked(by), time]),
     [['client "ops"', report.configs[0]?.bands[1]?.start]],
   );
 });
@@ -154,7 +154,7 @@ test('repeats are one mark, and a harmful change keeps its label among others', 
     report.marks.map(({ isHarmful }) => isHarmful),
     [false, false, true, false],
   );
-  t.regex(report.marks[3]?.text ?? '', /3 times.*nothing changed/);
+  t.regex(unlinked(report.marks[3]?.text ?? []), /3 times.*nothing changed/);
   t.regex(html, /class="flag"[^>]*><bdi>retention\.ms from 9 seconds to 2 seconds, [^<]*, by [^<]*ops[^<]*<\/bdi><\/div>/);
   t.deepEqual(
     report.configs.map(({ name }) => name),
@@ -169,7 +169,7 @@ test('a change is by a broker only if both the client id and the host are that b
     { client: '10.0.0.8:5000', script: [change(2)] },
   );
   t.deepEqual(
-    report.marks.map(({ by }) => by),
+    report.marks.map(({ by }) => by && unlinked(by)),
     ['broker 1', 'client "1"'],
   );
 });
@@ -232,7 +232,7 @@ test('the findings are those of summary, each with its exchange', async (t) => {
   const { report } = await pageOf(RECORDED);
   const rows = (await summary(RECORDED)).filter((row) => row.type === 'finding');
   t.deepEqual(
-    report.findings.map(({ id, text }) => [id, text]),
+    report.findings.map(({ id, text }) => [id, unlinked(text)]),
     rows.map(({ id, text }) => [id, text]),
   );
   const apis = report.findings.map((finding) => proofOf(report, finding)?.api);
@@ -324,7 +324,7 @@ test('with several captures, each finding is proved in its own file', async (t) 
   const { report } = await pageOf(RECORDED, path);
   const proof = proofOf(
     report,
-    report.findings.find(({ text }) => text.includes('max.message.bytes')),
+    report.findings.find(({ text }) => unlinked(text).includes('max.message.bytes')),
   );
   t.like(proof, { clientId: 'terraform', first: [1] });
 });
@@ -358,7 +358,7 @@ test('a redacted page has no name, address, folder or command, and still connect
     [],
   );
   t.notRegex(html, /<code>kafka-dissect/);
-  const cause = report.findings.find(({ text }) => text.includes('max.message.bytes'));
+  const cause = report.findings.find(({ text }) => unlinked(text).includes('max.message.bytes'));
   const produced = report.charts.find(({ kind }) => kind === 'produced');
   t.true(produced?.series.some(({ subject }) => cause?.subjects.includes(subject)));
 });
@@ -406,7 +406,7 @@ linuxTest('a page of a pipe has its proofs, and says at its top that it was inte
   t.is(report.inputArguments, null);
 });
 
-test('a page without data is smaller than 520 KB', async (t) => {
+test('a page without data is smaller than 600 KB', async (t) => {
   const { stdout } = await runCli(['report', '--empty']);
-  t.true(stdout.length < 520_000, String(stdout.length));
+  t.true(stdout.length < 600_000, String(stdout.length));
 });

@@ -9,14 +9,16 @@ import type { Scope } from '../scope/scope.ts';
 /** The leaders and ISRs of partitions at the end of a time window, for the rows of `traffic` and the pages of `describe`. */
 export class LeaderQuery {
   readonly #scope: Scope;
+  #partitions: readonly Partition[] | null = null;
 
   constructor(scope: Scope) {
     this.#scope = scope;
   }
 
   /** All partitions whose leader or state is known, whatever the filter. */
-  partitions(): Iterable<Partition> {
-    return [...knownPartitions(this.#scope.cluster, 'all')].filter((each) => this.stateOf(each) ?? this.leadingBroker(each));
+  partitions(): readonly Partition[] {
+    this.#partitions ??= [...knownPartitions(this.#scope.cluster, 'all')].filter((each) => this.stateOf(each) ?? this.leadingBroker(each));
+    return this.#partitions;
   }
 
   members(partition: Partition): PartitionStateMembers {

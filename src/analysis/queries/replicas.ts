@@ -29,6 +29,7 @@ export class ReplicaQuery {
   readonly #leaders: LeaderQuery;
   readonly #logs: ReadonlyMap<Partition, readonly LeaderLog[]>;
   readonly #reassignments: ReadonlyMap<Partition, Reassignment>;
+  #partitions: readonly Partition[] | null = null;
 
   constructor(scope: Scope, details: ReplicaDetails, leaders: LeaderQuery) {
     const { cluster } = scope;
@@ -41,9 +42,8 @@ export class ReplicaQuery {
 
   /** The partitions whose replicas, followers or reassignment were seen. */
   partitions(isChosen: (partition: Partition) => boolean): Partition[] {
-    return [...new Set([...this.#leaders.partitions(), ...this.#logs.keys(), ...this.#reassignments.keys()])]
-      .filter(isChosen)
-      .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index);
+    this.#partitions ??= [...new Set([...this.#leaders.partitions(), ...this.#logs.keys(), ...this.#reassignments.keys()])];
+    return this.#partitions.filter(isChosen).sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index);
   }
 
   /** A reassignment that nothing shows to have ended. */

@@ -76,3 +76,15 @@ export class SubjectChoice {
     return isChosen ? 'chosen' : 'context';
   }
 }
+
+/** The choice of the HTML report, which may need the details of any subject. */
+export class EverySubject extends SubjectChoice {
+  constructor(cluster: Cluster) {
+    super({}, cluster);
+  }
+
+  override asksFor = () => true;
+  override hasResource = () => true;
+  override hasTopic = () => true;
+  override hasClient = () => true;
+}

@@ -1,3 +1,4 @@
+import { SECTION_ROWS } from '../../contract/description.ts';
 import { type Message, messageText } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { type DescribeAnswer, describeAnswer } from '../../library/describe.ts';
@@ -14,9 +15,6 @@ import { Run } from '../run/run.ts';
 import { answerSettings, printAnswer } from '../run/run-answer.ts';
 
 type Parsed = Arguments<typeof describeOptions>;
-
-/** The rows of each section, unless the page is printed in full. */
-const SECTION_ROWS = 20;
 
 export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
   const parsed = withRowFormat(given, []);

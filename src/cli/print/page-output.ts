@@ -7,7 +7,7 @@ import type { Pass } from '../../library/reading.ts';
 import { readReport } from '../../library/report.ts';
 import { MAX_PAGE_BYTES } from '../../limits.ts';
 import { ExchangeSample } from '../../output/page/exchange-sample.ts';
-import { pageData } from '../../output/page/page-data.ts';
+import { pageClock, pageData } from '../../output/page/page-data.ts';
 import type { PageData } from '../../output/page/report.ts';
 import { emptyPage, fillPage } from '../empty-page.ts';
 import type { OutputFile } from '../io/output-file.ts';
@@ -19,11 +19,15 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
   const { inputs, redactor } = run;
   const sample = new ExchangeSample((exchange) => redactor?.exchange(exchange) ?? exchange, redactor?.value);
   let [isAnalysisInterrupted, heading] = [false, ''];
-  const readAgain = async (pass: Pass) => isAnalysisInterrupted || run.read({ ...pass, isRepeat: true });
+  const readAgain = async (pass: Pass) => {
+    if (!run.isInterrupted) await run.read({ ...pass, isRepeat: true });
+    return !run.isInterrupted;
+  };
   const source = {
     captures: inputs.names,
     filter,
     redactor,
+    clockOf: pageClock,
     read: (pass: Pass) => run.read(pass),
     onAnalysed(scope: Scope) {
       isAnalysisInterrupted = run.isInterrupted;

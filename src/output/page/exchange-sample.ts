@@ -1,5 +1,5 @@
+import { sumOf } from '../../base/collections.ts';
 import { bytesText } from '../../base/text/quantities.ts';
-import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { Claim } from '../../contract/overview.ts';
 import { MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES } from '../../limits.ts';
 import { Describer } from '../../phrases/describer.ts';
@@ -7,13 +7,10 @@ import type { Show } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
-import { firstError } from '../../protocol/decode/first-error.ts';
-import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { exchangeLine } from './exchange-line.ts';
 import { FramePool, type PooledFrame } from './frame-pool.ts';
 import { type ExchangeLine, packetKey } from './report.ts';
+import { Strata } from './strata.ts';
 import { visibleFrame, withoutHugeResponse } from './visible-frame.ts';
 
 export interface KeptExchange {
@@ -21,23 +18,7 @@ export interface KeptExchange {
   readonly frames: readonly [request: PooledFrame] | readonly [request: PooledFrame, response: PooledFrame];
   /** The `packetKey`s of the packets in which the exchange's frames begin and end, joined by commas. */
   readonly packets: string;
-  /** From 0 to 1. The exchange stays in the sample while its rank is below its stratum's `share`. */
-  readonly rank: number;
 }
-
-/** A sampling group: the exchanges with the same API, the same outcome, and the same order of magnitude of latency. */
-interface Stratum {
-  readonly priority: number;
-  seen: number;
-  share: number;
-  kept: KeptExchange[];
-}
-
-/**
- * Ranks are the fractional parts of its multiples. These are evenly spread and not periodic, so they can't align with a client's polling.
- */
-const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
-const DESCRIBE_CONFIGS_PRIORITY = 8;
 
 /**
  * Selects the exchanges for the HTML report: all of them, as long as they fit. Beyond that, the most common kinds are thinned out evenly
@@ -49,33 +30,41 @@ export class ExchangeSample {
   /** The proofs by {@link packetKey}; null until the exchange is found. */
   readonly proofs = new Map<string, KeptExchange | null>();
   readonly #proofPackets = new Set<number>();
-  readonly #strata = new Map<number, Stratum>();
   readonly #pool = new FramePool();
+  readonly #sampled = new Strata<KeptExchange>(({ frames }) => {
+    for (const frame of frames) this.#pool.release(frame);
+  });
+  /** The exchanges that a first pass chose, each by its {@link keyOf}. */
+  readonly #previewed = new Strata<number>();
+  #chosen: ReadonlySet<number> | null = null;
   readonly #describer: Describer;
   readonly #redact: (exchange: DecodedExchange) => DecodedExchange;
-  #count = 0;
 
   constructor(redact = (exchange: DecodedExchange) => exchange, show?: Show) {
     this.#describer = new Describer({ show });
     this.#redact = redact;
   }
 
-  exchange(decoded: DecodedExchange): void {
+  /** For the first of two passes: only chooses exchanges, which takes much less time than to keep them and drop most of them later. */
+  preview(decoded: DecodedExchange): void {
     this.seen++;
-    const isProof = packetsOf(decoded.exchange).some((packet) => this.#isWanted(packet)) && this.#pool.bytes <= MAX_PAGE_POOL_BYTES;
-    const stratum = this.#stratumOf(decoded);
-    const rank = (stratum.seen++ * GOLDEN_RATIO) % 1;
-    const isSampled = rank < stratum.share;
-    if (!isProof && !isSampled) return;
-    const cut = withoutHugeResponse(decoded);
-    const shown = this.#redact(cut);
-    let line = exchangeLine(shown, this.#describer.describe(cut));
-    if (cut !== decoded) line = { ...line, result: bytesText(decoded.exchange.response?.size ?? 0) };
-    if (isProof) this.#pin(this.#keep(shown, line, 0));
-    if (isSampled) {
-      stratum.kept.push(this.#keep(shown, line, rank));
-      this.#count++;
+    this.#previewed.offer(decoded, keyOf);
+    this.#previewed.shrinkTo(MAX_PAGE_EXCHANGES);
+  }
+
+  /** After the last {@link preview}: whether the sample has no use for an exchange. */
+  skips(exchange: Exchange): boolean {
+    return !this.#isChosen(exchange) && !this.#isProof(exchange);
+  }
+
+  exchange(decoded: DecodedExchange): void {
+    if (this.#previewed.size === 0) this.seen++;
+    let kept: KeptExchange | undefined;
+    if (this.#isProof(decoded.exchange) && this.#pool.bytes <= MAX_PAGE_POOL_BYTES) {
+      kept = this.#keep(decoded);
+      this.#pin(kept);
     }
+    if (this.#isChosen(decoded.exchange)) this.#sampled.offer(decoded, () => (kept ? retained(kept) : this.#keep(decoded)));
     this.#fit(MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES);
   }
 
@@ -90,20 +79,26 @@ export class ExchangeSample {
 
   /** Reduces the sample to the fraction `share` of its size. Returns false if only proofs are left. */
   shrink(share: number): boolean {
-    if (this.#count === 0) return false;
-    this.#fit(this.#count * share, this.#pool.bytes * share);
+    if (this.#sampled.size === 0) return false;
+    this.#fit(this.#sampled.size * share, this.#pool.bytes * share);
     return true;
   }
 
   all(): KeptExchange[] {
-    const sampled = [...this.#strata.values()].flatMap(({ kept }) => kept);
+    const sampled = this.#sampled.items();
     const proofs = new Map([...this.proofs.values()].flatMap((proof) => (proof === null ? [] : [[proof.line.id, proof] as const])));
     for (const { line } of sampled) proofs.delete(line.id);
     return [...sampled, ...proofs.values()];
   }
 
-  #isWanted(packet: PacketPosition): boolean {
-    return this.#proofPackets.has(packet.number) && this.proofs.has(packetKey(packet));
+  #isChosen(exchange: Exchange): boolean {
+    if (this.#previewed.size === 0) return true;
+    this.#chosen ??= new Set(this.#previewed.items());
+    return this.#chosen.has(keyOf({ exchange }));
+  }
+
+  #isProof(exchange: Exchange): boolean {
+    return packetsOf(exchange).some((packet) => this.#proofPackets.has(packet.number) && this.proofs.has(packetKey(packet)));
   }
 
   /** If several exchanges share a packet, a failed one is preferred as the proof. */
@@ -114,53 +109,35 @@ export class ExchangeSample {
     }
   }
 
-  #stratumOf({ exchange, response, reason }: DecodedExchange): Stratum {
-    const entry = response === null ? NO_ENTRY : firstError(response);
-    const code = response === null || entry === NO_ENTRY ? 0 : auxAt(response, entry);
-    // Unknown APIs and error codes share a stratum, which bounds the number of strata. Error codes begin at -1.
-    const api = apiNames.has(exchange.apiKey) ? exchange.apiKey + 1 : 0;
-    const outcome = reason === null && errorNames.has(code) ? code + 2 : 0;
-    const magnitude = Math.min(9, Math.floor(Math.log10(Math.max(1, latencyMillis(exchange) ?? 0))));
-    const key = (api * 1000 + outcome) * 10 + magnitude;
-    let stratum = this.#strata.get(key);
-    if (stratum === undefined) {
-      stratum = { priority: exchange.apiKey === DESCRIBE_CONFIGS ? DESCRIBE_CONFIGS_PRIORITY : 1, seen: 0, share: 1, kept: [] };
-      this.#strata.set(key, stratum);
-    }
-    return stratum;
-  }
-
-  #keep(decoded: DecodedExchange, line: ExchangeLine, rank: number): KeptExchange {
-    const { request, response } = decoded.exchange;
-    const first = this.#pool.add(visibleFrame(decoded, 'request', request));
+  #keep(decoded: DecodedExchange): KeptExchange {
+    const cut = withoutHugeResponse(decoded);
+    const shown = this.#redact(cut);
+    const line = exchangeLine(shown, this.#describer.describe(cut));
+    const { request, response } = shown.exchange;
+    const first = this.#pool.add(visibleFrame(shown, 'request', request));
     return {
-      line,
-      frames: response === null ? [first] : [first, this.#pool.add(visibleFrame(decoded, 'response', response))],
-      packets: packetsOf(decoded.exchange).map(packetKey).join(),
-      rank,
+      line: cut === decoded ? line : { ...line, result: bytesText(decoded.exchange.response?.size ?? 0) },
+      frames: response === null ? [first] : [first, this.#pool.add(visibleFrame(shown, 'response', response))],
+      packets: packetsOf(shown.exchange).map(packetKey).join(),
     };
   }
 
   #fit(maxCount: number, maxBytes: number): void {
-    while (this.#count > maxCount) this.#thinLargest(({ kept, priority }) => kept.length / priority);
-    while (this.#count > 0 && this.#pool.bytes > maxBytes) this.#thinLargest(bytesOf);
-  }
-
-  #thinLargest(sizeOf: (stratum: Stratum) => number): void {
-    const sizes = Array.from(this.#strata.values(), (stratum) => ({ stratum, size: sizeOf(stratum) }));
-    const { stratum } = sizes.reduce((one, other) => (other.size > one.size ? other : one));
-    stratum.share = stratum.kept.length > 1 ? stratum.share / 2 : 0;
-    for (const { frames, rank } of stratum.kept) {
-      if (rank < stratum.share) continue;
-      this.#count--;
-      for (const frame of frames) this.#pool.release(frame);
-    }
-    stratum.kept = stratum.kept.filter(({ rank }) => rank < stratum.share);
+    this.#sampled.shrinkTo(maxCount);
+    while (this.#sampled.size > 0 && this.#pool.bytes > maxBytes)
+      this.#sampled.halveHeaviest(({ frames }) => sumOf(frames, ({ text, refCount }) => text.length / refCount));
   }
 }
 
-function bytesOf({ kept }: Stratum): number {
-  return kept.flatMap(({ frames }) => frames).reduce((sum, { text, refCount }) => sum + text.length / refCount, 0);
+/** Tells exchanges apart well enough: if two share a key, the sample only gets one more. */
+function keyOf({ exchange: { request, correlationId } }: Pick<DecodedExchange, 'exchange'>): number {
+  return request.first.number * 0x10000 + (correlationId & 0xffff);
+}
+
+/** A proof that is also sampled must keep its frames when the sample drops it. */
+function retained(kept: KeptExchange): KeptExchange {
+  for (const frame of kept.frames) frame.refCount++;
+  return kept;
 }
 
 function packetsOf({ request, response }: Exchange): PacketPosition[] {

@@ -1,7 +1,9 @@
 import type { Overview } from '../../contract/overview.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import type { PageSteps } from '../../contract/step-row.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { safeText } from '../safe-text.ts';
+import { RowTimes } from '../tables/row-times.ts';
 import type { ExchangeSample } from './exchange-sample.ts';
 import { type PooledFrame, unpooled } from './frame-pool.ts';
 import { KeyLists } from './key-lists.ts';
@@ -12,11 +14,13 @@ export interface RunFacts extends Pick<Report, 'record' | 'inputArguments' | 'is
   readonly captures: readonly string[];
 }
 
+type Contents = Overview & Pick<Report, 'pages'>;
+
 const TOPIC_ID = /[\w-]{22}/g;
 
 export function pageData(
   { captures, ...run }: RunFacts,
-  { steps, stepsNote, ...overview }: Overview & PageSteps,
+  { steps, stepsNote, ...overview }: Contents & PageSteps,
   sample: ExchangeSample,
 ): PageData {
   const frames: StoredFrame[] = [];
@@ -58,8 +62,15 @@ export function pageData(
 }
 
 /** Removes the parts of an overview that still hold unredacted data: the arguments of suggested commands, and the topic ids. */
-function withoutOriginals(overview: Overview): Overview {
-  return { ...overview, topicNames: {}, findings: overview.findings.map((finding) => ({ ...finding, see: [] })) };
+function withoutOriginals(overview: Contents): Contents {
+  const withoutCommand = <Item>(item: Item) => ({ ...item, see: [] });
+  return { ...overview, topicNames: {}, findings: overview.findings.map(withoutCommand), pages: overview.pages.map(withoutCommand) };
+}
+
+/** Formats the times on the pages of subjects, as the terminal does. */
+export function pageClock(record: SummaryRecord): (time: string | null) => string {
+  const times = new RowTimes('utc', record);
+  return (time) => times.clock(time);
 }
 
 function compareLines(one: ExchangeLine, other: ExchangeLine): number {

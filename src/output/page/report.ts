@@ -2,13 +2,15 @@
 // records from their frames (visible-frame.ts), assembles the data (page-data.ts), and decodes a stored frame for display
 // (message-view.ts).
 
-import type { Overview, PacketId } from '../../contract/overview.ts';
+import type { Overview, PacketId, SubjectPage } from '../../contract/overview.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { PageSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
 
 /** All data that the HTML report shows. Its strings have no control characters. */
 export interface Report extends Overview, PageSteps {
+  /** The most important first. */
+  readonly pages: readonly SubjectPage[];
   /** The captures' names, without their folders. */
   readonly files: readonly string[];
   /** The arguments with which a command reads the same input. Null if the input can't be read again, or the report is redacted. */

@@ -1,6 +1,6 @@
 import { indexed } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
-import type { Description, Section } from '../../contract/description.ts';
+import { absenceText, type Description, isBlank, type Section } from '../../contract/description.ts';
 import type { Message } from '../../contract/message.ts';
 import type { Cells } from './cells.ts';
 import type { TablePrinter } from './table.ts';
@@ -23,20 +23,12 @@ export function showDescription(page: Description, view: DescriptionView, printe
   ];
   const absent = page.sections.filter((section) => section.absent !== undefined);
   const sections = page.sections.map((section) =>
-    section === absent[0] ? printer.text(cells.plain(absenceText(absent, view))) : sectionText(section, view, printer, cells),
+    section === absent[0] ? printer.text(cells.plain(absenceText(absent, view.text))) : sectionText(section, view, printer, cells),
   );
   // One page of each kind.
   const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);
   const commands = related.flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
   return joined([head.map((cell) => printer.text(cell)).join(''), ...sections, commands.map((cell) => printer.text(cell)).join('')]);
-}
-
-/** `No known faults, unusual errors or changes were seen.` */
-function absenceText(sections: readonly Section[], view: DescriptionView): string {
-  const nouns = sections.map(({ absent }) => absent);
-  const last = nouns.pop();
-  const notes = sections.flatMap(({ note }) => (note ? view.text(note) : []));
-  return [`No ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`, ...notes].join(' ');
 }
 
 /** Consecutive sections of one line each need no blank line between them. */
@@ -48,7 +40,7 @@ function joined(texts: readonly string[]): string {
 
 function sectionText(section: Section, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
   const { title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose = false } = section;
-  if (section.absent !== undefined || (rows.length + facts.length === 0 && !note?.length)) return '';
+  if (isBlank(section)) return '';
   const notes = [note && view.text(note), omittedLines > 0 && `${many(omittedLines, 'more line')} with --full`];
   const heading = { title, note: notes.filter(Boolean).join('; ') };
   const styled = rows.map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));

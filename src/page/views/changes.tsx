@@ -1,6 +1,6 @@
 import { isSelected, usePage } from '../context.ts';
 import { clock } from '../format.ts';
-import { EvidenceLink, SelectedTime } from './controls.tsx';
+import { EvidenceLink, Linked, SelectedTime } from './controls.tsx';
 
 /** Config changes and other admin operations in the selected time. */
 export function Changes() {
@@ -26,9 +26,9 @@ export function Changes() {
             {marks.map((mark) => (
               <tr key={mark}>
                 <td>{clock(mark.time, 3)}</td>
-                <td>{mark.by === null ? <span class="soft">not in the capture</span> : <bdi>{mark.by}</bdi>}</td>
+                <td>{mark.by === null ? <span class="soft">not in the capture</span> : <Linked text={mark.by} />}</td>
                 <td>
-                  <bdi>{mark.text}</bdi>
+                  <Linked text={mark.text} />
                 </td>
                 <td>
                   <EvidenceLink at={mark.at} />

@@ -1,8 +1,11 @@
-import type { Claim, Series, TimeSpan } from '../../contract/overview.ts';
+import type { ComponentChildren } from 'preact';
+import type { Claim, LinkedText, Series, SubjectKey, SubjectPage, TimeSpan } from '../../contract/overview.ts';
 import { packetKey } from '../../output/page/report.ts';
 import { usePage } from '../context.ts';
 import { spanText } from '../format.ts';
 import { fragmentOf, type View } from '../view.ts';
+
+const SHOWN_LINKS = 12;
 
 export function FileButton({ label, onChoose }: { readonly label: string; readonly onChoose: (files: readonly File[]) => void }) {
   return (
@@ -44,7 +47,47 @@ export function Checkbox({ name, label }: ViewInput) {
 
 /** A name from the capture, highlighted while the selected finding is about it. */
 export function Name({ name, subject }: Pick<Series, 'name' | 'subject'>) {
-  return <bdi title={name}>{usePage().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</bdi>;
+  return (
+    <bdi title={name}>
+      <PageLink subject={subject}>{usePage().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</PageLink>
+    </bdi>
+  );
+}
+
+/** A link to a subject's page. It is plain text if the subject has no page, or if that page is the one shown. */
+export function PageLink({ subject, children }: { readonly subject: SubjectKey; readonly children: ComponentChildren }) {
+  const { view, browser, pages } = usePage();
+  const isShown = (page: SubjectPage) => page.subjects.includes(view.page as SubjectKey);
+  if (browser === null || pages.get(subject)?.every(isShown) !== false) return children;
+  return <a href={fragmentOf({ ...view, page: subject })}>{children}</a>;
+}
+
+/** Links to those of the subjects that have a page. */
+export function PageLinks({ subjects }: { readonly subjects: readonly SubjectKey[] }) {
+  const { pages } = usePage();
+  const own = new Set(subjects.flatMap((subject) => pages.get(subject) ?? []).map(({ subjects: [first] }) => first));
+  return [...own].slice(0, SHOWN_LINKS).map((subject) => (
+    <bdi key={subject}>
+      <PageLink subject={subject}>{subject}</PageLink>
+    </bdi>
+  ));
+}
+
+/** A text in which each name leads to its page. */
+export function Linked({ text }: { readonly text: LinkedText }) {
+  return (
+    <bdi>
+      {text.map((part) =>
+        typeof part === 'string' ? (
+          part
+        ) : (
+          <PageLink key={part} subject={part[1]}>
+            {part[0]}
+          </PageLink>
+        ),
+      )}
+    </bdi>
+  );
 }
 
 /** A button that shows the selected time range and clears it. Used on sections that are filtered by that range. */

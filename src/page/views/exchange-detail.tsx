@@ -6,7 +6,7 @@ import type { ListedExchange, Report } from '../../output/page/report.ts';
 import { usePage } from '../context.ts';
 import { clock, commandOf } from '../format.ts';
 import { Configs } from './config-table.tsx';
-import { Checkbox } from './controls.tsx';
+import { Checkbox, Linked } from './controls.tsx';
 import { Message } from './message.tsx';
 
 const SIZE_BYTES = 4;
@@ -15,7 +15,7 @@ const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalA
 
 export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange }) {
   const { report, view, browser } = usePage();
-  const { api, version, clientId, isBad } = exchange;
+  const { api, version, clientId, server, isBad } = exchange;
   const wantsRequest = view.side === '' ? WRITES.test(api) && !isBad : view.side === 'request';
   const side = wantsRequest || exchange.response === null ? 'request' : 'response';
   const [message, setMessage] = useState<MessageView | Error | null>(null);
@@ -28,7 +28,8 @@ export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange
   return (
     <>
       <h3>
-        {api} v{version} from <bdi>{clientId ?? 'a client without an id'}</bdi>
+        {api} v{version} from{' '}
+        <Linked text={[clientId ? [clientId, `client ${clientId}`] : 'a client without an id', ' to ', [server, `broker ${server}`]]} />
       </h3>
       <dl>
         {Object.entries(factsOf(exchange, report)).map(

@@ -6,7 +6,7 @@ import { lossTexts } from '../../output/losses.ts';
 import { usePage, withSymptoms } from '../context.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
-import { EvidenceLink } from './controls.tsx';
+import { EvidenceLink, Linked, PageLinks } from './controls.tsx';
 
 /** More root causes would push the timeline off the first screen. */
 const SHOWN_CAUSES = 3;
@@ -74,7 +74,7 @@ function FindingList({ findings, opened }: FindingListProps) {
 
 function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; readonly isOpened: boolean }) {
   const { report, view, browser, axis, highlight } = usePage();
-  const { id, causedBy, severity, title, text, span, at, see, action } = finding;
+  const { id, causedBy, severity, title, text, span, at, see, action, subjects } = finding;
   const chain = withSymptoms(finding, report.findings);
   const isChosen = view.finding === id;
   const isOpen = browser === null || isOpened || chain.some((each) => each.id === view.finding);
@@ -91,11 +91,12 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
         <span class="severity">{causedBy === null ? severity : 'symptom'}</span> <bdi>{title}</bdi>
       </button>
       <p class="details">
-        <bdi>{text}</bdi>
+        <Linked text={text} />
       </p>
       <p class="facts">
         {span && <span>{spanText(span)}</span>}
         {chain.length > 1 && <span>{many(chain.length - 1, 'symptom')}</span>}
+        {browser && <PageLinks subjects={subjects} />}
         <EvidenceLink at={at} />
         {time !== '' && <a href={fragmentOf({ ...view, time })}>Zoom to this time</a>}
       </p>

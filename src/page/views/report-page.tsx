@@ -1,5 +1,7 @@
 import { useMemo } from 'preact/hooks';
+import { interned } from '../../base/collections.ts';
 import { bytesText, durationText, many } from '../../base/text/quantities.ts';
+import type { SubjectKey, SubjectPage } from '../../contract/overview.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
 import type { Report } from '../../output/page/report.ts';
@@ -7,11 +9,12 @@ import { PageContext, type PageState, usePage, withSymptoms } from '../context.t
 import { day, spanText, titleOf } from '../format.ts';
 import { TimeAxis } from '../time-axis.ts';
 import { Changes } from './changes.tsx';
-import { Clients } from './clients.tsx';
 import { FileButton } from './controls.tsx';
+import { Directory } from './directory.tsx';
 import { Exchanges } from './exchanges.tsx';
 import { Findings } from './findings.tsx';
 import { Steps } from './steps.tsx';
+import { Subject } from './subject.tsx';
 import { Timeline } from './timeline.tsx';
 import { Topics } from './topics.tsx';
 
@@ -24,11 +27,21 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
     report.findings.find(({ id }) => id === view.finding) ?? report.findings.find(({ severity }) => severity === 'problem')
   )?.id;
   const emphasis = useMemo(() => highlightOf(report, emphasised).subjects, [report, emphasised]);
+  const pages = useMemo(() => pagesByKey(report), [report]);
+  return (
+    <PageContext.Provider value={{ report, view, browser, pages, axis, selection, zoomed, highlight, emphasis }}>
+      {view.page === '' ? <Sections /> : <Subject />}
+    </PageContext.Provider>
+  );
+}
+
+function Sections() {
+  const { report, browser } = usePage();
   const hasTracks = [report.marks, report.configs, report.charts, report.brokers, report.network].some(({ length }) => length > 0);
   const hasFindings = report.findings.length > 0;
-  const clients = report.clients.length > 0 && <Clients />;
+  const directory = report.pages.length > 0 && <Directory />;
   return (
-    <PageContext.Provider value={{ report, view, browser, axis, selection, zoomed, highlight, emphasis }}>
+    <>
       {report.caveats.map((caveat) => (
         <p key={caveat} class="banner">
           {caveat}
@@ -36,15 +49,21 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
       ))}
       <Header />
       <Findings />
-      {!hasFindings && clients}
+      {!hasFindings && directory}
       {report.edges.length > 0 && hasTracks && <Timeline />}
+      {hasFindings && directory}
       {report.marks.length > 0 && <Changes />}
       {report.topics.length > 0 && <Topics />}
-      {hasFindings && clients}
       {browser && <Steps />}
       {browser && report.exchanges.length > 0 && <Exchanges />}
-    </PageContext.Provider>
+    </>
   );
+}
+
+function pagesByKey({ pages }: Report): PageState['pages'] {
+  const byKey = new Map<SubjectKey, SubjectPage[]>();
+  for (const page of pages) for (const key of page.subjects) interned(byKey, key, () => []).push(page);
+  return byKey;
 }
 
 function highlightOf({ findings }: Report, id: string | undefined): PageState['highlight'] {

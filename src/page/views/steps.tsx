@@ -5,7 +5,7 @@ import type { StepRow } from '../../contract/step-row.ts';
 import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../contract/step-words.ts';
 import { usePage } from '../context.ts';
 import { clock } from '../format.ts';
-import { Checkbox, ExchangeLink, SelectedTime } from './controls.tsx';
+import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';
 
 const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft', setup: 'soft' };
 
@@ -32,6 +32,7 @@ export function Steps() {
         </select>
         <SelectedTime />
         <Checkbox name="setup" label="with setup" />
+        <PageLinks subjects={[`client ${chosen.steps[0].clientId}`]} />
       </div>
       {report.stepsNote && <p class="soft">{report.stepsNote}</p>}
       <section class="scrolled" tabIndex={0} aria-label="Steps">

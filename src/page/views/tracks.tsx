@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Lane, Mark, TimeSpan } from '../../contract/overview.ts';
+import { type Lane, type Mark, type TimeSpan, unlinked } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 import { clock, spanText } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';
@@ -110,7 +110,7 @@ function flagsOf(marks: readonly Mark[], axis: TimeAxis) {
   for (const { time, by, label, isHarmful } of marks) {
     if (time === null || !axis.includes(time)) continue;
     const last = flags.findLast((flag) => flag.isHarmful === isHarmful);
-    const said = by === null ? label : `${label}, by ${by}`;
+    const said = by === null ? label : `${label}, by ${unlinked(by)}`;
     if (last !== undefined && axis.share(time) - axis.share(last.time) < FLAG_DISTANCE) last.texts.push(said);
     else flags.push({ time, end: axis.end, row: 0, isHarmful, texts: [said] });
   }

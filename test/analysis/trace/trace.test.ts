@@ -182,8 +182,8 @@ test('a trace ends at MAX_TRACE_BYTES, and says when', async (t) => {
 });
 
 async function pageOf(file: string) {
-  const source = { captures: [file], read: (pass: Pass) => observe([file], {}, pass), readAgain: null };
-  return (await readReport(source, { exchange() {}, prove() {} })).overview;
+  const source = { captures: [file], clockOf: () => String, read: (pass: Pass) => observe([file], {}, pass), readAgain: null };
+  return (await readReport(source, { exchange() {}, prove() {}, preview() {}, skips: () => false })).overview;
 }
 
 test("a page's trace ends at MAX_PAGE_TRACE_BYTES, and says when", async (t) => {

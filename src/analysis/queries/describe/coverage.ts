@@ -8,6 +8,7 @@ import { type Group, groupAt } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { leaderMoves } from '../../inference/brokers/leader-moves.ts';
+import { unseenRows } from '../unseen.ts';
 import type { PageFacts } from './page-facts.ts';
 import { sentences } from './table.ts';
 
@@ -100,7 +101,7 @@ function unlessUnidentified(facts: PageFacts): Message {
 export function leaderCoverage(facts: PageFacts, topics: readonly Topic[], owner: Message): Coverage {
   const chosen = new Set(topics);
   const moves = leaderMoves(facts.cluster).filter(({ partition, first }) => chosen.has(partition.topic) && facts.scope.overlaps(first));
-  const known = [...facts.leaders.partitions()].filter(({ topic }) => chosen.has(topic) || chosen.has(topic.likely));
+  const known = facts.leaders.partitions().filter(({ topic }) => chosen.has(topic) || chosen.has(topic.likely));
   const current = known.flatMap((partition) => facts.leaders.leadingBroker(partition) ?? []);
   if (current.length > 0 && topics.some((topic) => (facts.partitionCountOf(topic)?.value ?? Number.POSITIVE_INFINITY) > known.length))
     return { text: message`the capture may not show all of ${owner} partitions and leaders`, isComplete: false };
@@ -127,8 +128,8 @@ export function coordinatorCoverage(facts: PageFacts, brokers: readonly Broker[]
 }
 
 /** The brokers of the clusters that the page's requests went to. */
-export function clusterCoverage(facts: PageFacts): Coverage {
-  const { cluster, usages } = facts;
+export function clusterCoverage(facts: PageFacts, usages = facts.usages): Coverage {
+  const { cluster } = facts;
   const clusterIds = new Set(usages.map(({ origin }) => brokerAt(cluster, origin.server).clusterId));
   const brokers = facts.brokers.members.filter(({ clusterId }) => clusterIds.size === 0 || clusterIds.has(clusterId));
   return brokerCoverage(facts, brokers, plain(clusterIds.size > 1 ? "the clusters'" : "the cluster's"), 'broker');
@@ -142,7 +143,7 @@ export function absentBroker(facts: PageFacts, broker: Broker): Coverage[] {
 }
 
 /** Produce and Fetch exchanges whose topics or records may not have been read. */
-export function damagedExchanges({ usages }: PageFacts): Coverage[] {
+export function damagedExchanges(usages: PageFacts['usages']): Coverage[] {
   const byApi = indexed(
     usages.filter(({ origin, damaged }) => damaged > 0 && recordApis.has(origin.apiKey)),
     ({ origin }) => origin.apiKey,
@@ -156,4 +157,9 @@ export function damagedExchanges({ usages }: PageFacts): Coverage[] {
           isComplete: false,
         },
       ];
+}
+
+/** What the whole capture lacks, for the top of every page. */
+export function unseenCaveats({ scope }: PageFacts): Message[] {
+  return unseenRows(scope).map(({ explanation }) => plain(`${explanation}.`));
 }

@@ -9,7 +9,7 @@ import { profileRow } from '../profiles/profiles.ts';
 import { involves } from '../replicas.ts';
 import { historyRows } from '../timeline.ts';
 import { TrafficQuery } from '../traffic.ts';
-import { unseenRows } from '../unseen.ts';
+import { unseenCaveats } from './coverage.ts';
 import { indexPage } from './index-page.ts';
 import { configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
 import { type DescribeOptions, PageFacts, type PageStyle } from './page-facts.ts';
@@ -32,7 +32,7 @@ export function describePages(options: DescribeOptions, choice: SubjectChoice, s
   const facts = new PageFacts(options, style);
   const subjects = chosenSubjects(facts, choice);
   const pages = choice.filter && subjectsOfPages(subjects, choice);
-  const caveats = unseenRows(options.scope).map(({ explanation }) => plain(`${explanation}.`));
+  const caveats = unseenCaveats(facts);
   const withCaveats = (page: Description) => ({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] });
   if (pages) return pages.map((each) => withCaveats(pageOf(facts, each)));
   const resources = chosenResources(facts, choice);
@@ -54,7 +54,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
   const subjects = chosenSubjects(facts, choice);
   const isAll = choice.filter === null;
   const hasSubject = isAll || Object.values(subjects).some(({ length }) => length > 0);
-  if (hasSubject && !hasKey) for (const { row } of findingsAbout(options, isAll ? null : subjects)) yield row;
+  if (hasSubject && !hasKey) for (const { row } of findingsAbout(facts, isAll ? null : subjects)) yield row;
   for (const configured of chosenResources(facts, choice))
     for (const last of lastValuesOf(configured, options)) if (hasKey?.(last.key) !== false) yield lastValueRow(configured, last, options);
   const ids = new Set(subjects.clients.map(({ id }) => id));

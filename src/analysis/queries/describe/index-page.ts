@@ -46,7 +46,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     title: isChosen ? choiceTitle(resources, counts.length > 0) : plain('Overview'),
     ...(isOfConfigs
       ? { introduction: [introduction] }
-      : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts)], facts.flows)),
+      : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts.usages)], facts.flows)),
     sections,
     related: [
       ...abnormalSubjects([], sections),

@@ -34,6 +34,7 @@ import type { Participant } from '../../model/participants.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
 import type { ConfigOptions } from '../config-members.ts';
+import { type Found, findingsIn } from '../findings.ts';
 import { LagQuery, type Offset } from '../lag.ts';
 import { LeaderQuery } from '../leaders.ts';
 import { ReplicaQuery } from '../replicas.ts';
@@ -76,6 +77,9 @@ export class PageFacts {
   readonly offsets: readonly Offset[];
   readonly shareDeliveries: readonly ShareDelivery[];
   readonly failures: readonly FailurePart[];
+  /** For the pages of brokers: the same errors, counted apart for each server. */
+  readonly failuresByServer: readonly FailurePart[];
+  readonly findings: readonly Found[];
   readonly connections: readonly Connection[];
   /** The client of each connection that carried a request. */
   readonly clientsByBroker: ReadonlyMap<Broker, readonly Client[]>;
@@ -113,7 +117,9 @@ export class PageFacts {
       ...shareOffsetsIn(cluster, counts.offsets.shares),
     ];
     this.shareDeliveries = shareDeliveriesIn(cluster, counts.volumes.shares);
-    this.failures = failurePartsOf(cluster, details.errorsByServer ?? counts.requests.errors);
+    this.failures = failurePartsOf(cluster, counts.requests.errors);
+    this.failuresByServer = details.errorsByServer ? failurePartsOf(cluster, details.errorsByServer) : this.failures;
+    this.findings = findingsIn(scope, options.packets);
     this.connections = tcpConnections(cluster).filter(({ first, ended }) => scope.overlaps(first, ended));
     const used = indexed(
       this.connections.filter((each) => this.clientOf(each) !== null),

@@ -102,7 +102,7 @@ function topicPage(facts: PageFacts, topic: Topic): Description {
   const unseenWriters = { title: 'Writers', note: message`not in the capture, though the log grew by ${say.counted(growth, 'offset')}` };
   return {
     title: say.topic(topic),
-    ...pageHead(facts, introduction, [leaderCoverage(facts, [topic], plain("this topic's")), ...damagedExchanges(facts)], flows),
+    ...pageHead(facts, introduction, [leaderCoverage(facts, [topic], plain("this topic's")), ...damagedExchanges(facts.usages)], flows),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, topics: [topic] }, {}, topic.clusterId),
       configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
@@ -160,7 +160,7 @@ function groupPage(facts: PageFacts, group: Group): Description {
     ...pageHead(
       facts,
       isOnlyDescribed ? onlyDescribedNote(facts, group) : introduction,
-      [coordinatorCoverage(facts, coordinators), ...leaders, ...damagedExchanges(facts)],
+      [coordinatorCoverage(facts, coordinators), ...leaders, ...damagedExchanges(facts.usages)],
       flows,
     ),
     sections: [
@@ -232,7 +232,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): Description {
   ];
   return {
     title: id && otherIds.length === 0 ? message`client ${say.clientId(id)} on ${where}` : message`host ${where}`,
-    ...pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts)], flows),
+    ...pageHead(facts, introduction, [clusterCoverage(facts, usages), ...damagedExchanges(usages)], flows),
     sections: [
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
       activitySection(facts, profiles, clients.length - profiles.length),

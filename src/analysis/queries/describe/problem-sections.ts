@@ -14,8 +14,7 @@ import { recordsMessage } from '../../findings/wording/records.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { dataPathApis, reportedErrors } from '../../inference/requests/triage.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import type { ConfigOptions } from '../config-members.ts';
-import { type Found, findingsIn } from '../findings.ts';
+import type { Found } from '../findings.ts';
 import { failedAttempts, tlsAlerts } from './attempt-events.ts';
 import { closeEvents } from './close-events.ts';
 import { type Event, eventSection } from './events.ts';
@@ -35,8 +34,7 @@ function affectedIn({ rule: { code }, finding: { about } }: Linked): Mentioned {
 }
 
 /** The findings about some subjects, and their causes; all findings if `subjects` is null. `used` is what the subjects depend on. */
-export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subjects | null, used = NO_SUBJECTS): Found[] {
-  const all = findingsIn(scope, packets);
+export function findingsAbout({ findings: all }: PageFacts, subjects: Subjects | null, used = NO_SUBJECTS): readonly Found[] {
   if (subjects === null) return all;
   const [isConcerned, isUsed] = [concerning(subjects), concerning(used)];
   const kept = new Set<Linked>();
@@ -57,7 +55,7 @@ export function findingsAbout({ scope, packets }: ConfigOptions, subjects: Subje
 export function findingSection(facts: PageFacts, subjects: Subjects | null, used?: Subjects): Section {
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
-  const found = findingsAbout(facts.options, subjects, used).filter(isListed);
+  const found = findingsAbout(facts, subjects, used).filter(isListed);
   if (found.length === 0) return { title: 'Findings', absent: 'known faults', note: plain('Other faults may show below.') };
   const timeOf = ({ linked: { finding } }: Found) =>
     finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
@@ -82,7 +80,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
 export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const isConcerned = concerning(subjects);
   const reported = new Map(reportedErrors(facts.cluster).map(({ failure, isHarmful }) => [failure, isHarmful]));
-  const own = facts.failures.filter(({ topic, group, broker, origin }) =>
+  const own = (subjects.brokers.length > 0 ? facts.failuresByServer : facts.failures).filter(({ topic, group, broker, origin }) =>
     isConcerned({ topics: [topic], groups: [group], brokers: [broker], clients: [origin.client] }),
   );
   const isShown = ({ episode, origin, code }: FailurePart) =>

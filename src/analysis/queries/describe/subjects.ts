@@ -127,3 +127,4 @@ export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Sub
 export const topicOption = ({ name }: Topic) => ['--topic', exactPattern(name)];
 export const groupOption = ({ id }: Group) => ['--group', exactPattern(id)];
 export const clientOption = ({ id, host }: Client) => (id ? ['--client-id', exactPattern(id)] : ['--client', host]);
+export const brokerOption = ({ nodeId, servers }: Broker) => ['--resource', `broker:${nodeId ?? servers[0]?.address}`];

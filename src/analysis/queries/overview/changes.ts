@@ -4,7 +4,7 @@ import { type ConfigValue, isStaticValue } from '../../../configs/values.ts';
 import { actionMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import type { Band, Lane, Mark, OverviewFinding } from '../../../contract/overview.ts';
+import type { Band, Lane, LinkedText, Mark, OverviewFinding } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { compareTimes, isAfter } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
@@ -23,6 +23,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { OverviewContext } from './context.ts';
+import type { Label } from './labels.ts';
 
 const CONFIG_LANES = 8;
 /** With more bands in a lane, they would be narrower than a pixel. */
@@ -97,16 +98,17 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
       time: millisOf(at),
       by: by && senderName(context, by),
       label: context.text(label()),
-      text: context.text(message()),
+      text: context.linked(message()),
     }));
 }
 
 /** Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's. */
-function senderName(context: OverviewContext, by: Origin): string {
+function senderName(context: OverviewContext, by: Origin): LinkedText {
   const { id, host, nodeId } = by.client;
-  if (nodeId !== null) return context.broker(by.server, nodeId).name;
+  const linkTo = ({ name, subject }: Label) => [[name, subject] as const];
+  if (nodeId !== null) return linkTo(context.broker(by.server, nodeId));
   const broker = /^\d+$/.test(id ?? '') ? brokerWithId(context.cluster, Number(id), by.server) : undefined;
-  return broker?.servers.some((server) => server.host === host) ? context.brokerLabel(broker).name : context.text(say.actor(by));
+  return broker?.servers.some((server) => server.host === host) ? linkTo(context.brokerLabel(broker)) : context.linked(say.actor(by));
 }
 
 /**

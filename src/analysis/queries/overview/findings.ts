@@ -29,7 +29,7 @@ function findingOf(context: OverviewContext, { linked: { rule, finding }, wordin
     severity,
     see,
     title: context.text(wording.title),
-    text: context.text(wording.text),
+    text: context.linked(wording.text),
     at: at && { capture: at.capture, number: at.number },
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
     subjects: [...new Set(subjectsOf(context, finding.about))],

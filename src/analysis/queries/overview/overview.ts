@@ -1,11 +1,11 @@
-// This folder computes the data of the `report` page from the model: findings, lanes (states over time, drawn as coloured bands) and chart
-// series. The exchanges that are the evidence for the findings are collected in a second pass over the captures (`library/report.ts`).
+// This folder computes the data of the `report` page from the model: findings, lanes (states over time, drawn as coloured bands), chart
+// series and the pages of `describe`. The exchanges that are the evidence for the findings are collected in a second pass over the captures (`library/report.ts`).
 
 import { sumOf } from '../../../base/collections.ts';
-import { plain } from '../../../contract/message.ts';
+import { hostOf } from '../../../contract/address.ts';
 import { withoutNormalEnd } from '../../../contract/normal-end.ts';
-import type { Chart, ClientProfile, Overview } from '../../../contract/overview.ts';
-import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../../contract/profile-words.ts';
+import type { Chart, ClientTraits, Overview } from '../../../contract/overview.ts';
+import { traitsText, unusualFirst } from '../../../contract/profile-words.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { PacketNames } from '../../../origin/instants.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
@@ -19,8 +19,9 @@ import { profileRows } from '../profiles/profiles.ts';
 import { Axis } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
 import { configLanes, marksOf } from './changes.ts';
-import { type Label, OTHERS_LABEL, OverviewContext, type OverviewOptions } from './context.ts';
+import { OTHERS_LABEL, OverviewContext, type OverviewOptions } from './context.ts';
 import { findingsOf } from './findings.ts';
+import type { Label } from './labels.ts';
 import { bytesChart, networkLanes } from './network.ts';
 import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
 
@@ -52,23 +53,18 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
       ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
     ],
     topics: topicTraffic(context),
-    clients: clientProfiles(context, options),
+    clients: clientTraits(context, options),
     topicNames: topicNames(context),
     omitted: context.omitted,
   };
 }
 
-function clientProfiles(context: OverviewContext, { scope, captures, showRow }: OverviewOptions): ClientProfile[] {
-  const text = (words: string) => context.text(plain(words));
-  return context
-    .take(unusualFirst(profileRows(scope, new PacketNames(captures))), MAX_PAGE_ROWS, 'client')
-    .map((row) => withoutNormalEnd(showRow(row)))
-    .map((row) => ({
-      title: text(profileTitle(row)),
-      identity: text(identityTexts(row).join(', ')),
-      lines: row.lines.map((line) => ({ ...line, text: text(line.text) })),
-      settings: text(settingsText(row)),
-    }));
+function clientTraits(context: OverviewContext, { scope, captures }: OverviewOptions): ClientTraits[] {
+  const rows = unusualFirst(profileRows(scope, new PacketNames(captures))).slice(0, MAX_PAGE_ROWS);
+  return rows.map((row) => ({
+    ...(row.clientId ? context.label('client', row.clientId) : context.label('host', hostOf(row.client))),
+    traits: traitsText(withoutNormalEnd(row)),
+  }));
 }
 
 function isBusy({ series }: Chart): boolean {

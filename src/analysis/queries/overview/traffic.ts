@@ -5,7 +5,8 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
-import type { Label, OverviewContext } from './context.ts';
+import type { OverviewContext } from './context.ts';
+import type { Label } from './labels.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_PAGE_ROWS;

@@ -1,0 +1,145 @@
+import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import type { Description } from '../../../contract/description.ts';
+import type { Message } from '../../../contract/message.ts';
+import type { Overview, PageContent, SubjectKey, SubjectPage } from '../../../contract/overview.ts';
+import { MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../../limits.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import * as say from '../../findings/say.ts';
+import { EverySubject } from '../../scope/subject-choice.ts';
+import { unseenCaveats } from '../describe/coverage.ts';
+import type { PageFacts } from '../describe/page-facts.ts';
+import { pageOf } from '../describe/pages.ts';
+import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';
+import type { Label, Labels } from './labels.ts';
+
+/** A page searches all flows, requests and connections, so its cost grows with them. This many of them take about half a second. */
+const SEARCHED_ITEMS = 2_000_000;
+const MIN_PAGES = 20;
+const MAX_RELATED = 12;
+
+interface Candidate {
+  readonly label: Label;
+  readonly aliases: readonly SubjectKey[];
+  /** The options of `describe`. */
+  readonly options: readonly string[];
+  readonly subjects: Partial<Subjects>;
+  /** Compares subjects of one kind: bytes, or else requests. */
+  readonly weight: number;
+}
+
+/**
+ * The subjects that findings name, then the unusual clients, and then the busiest subjects of each kind in turn. The first ones have their
+ * pages. `isFiltered`: only the subjects that the overview names are included.
+ */
+export function subjectPages(facts: PageFacts, labels: Labels, overview: Overview, isFiltered: boolean): SubjectPage[] {
+  const featured = [...overview.findings.flatMap(({ subjects }) => subjects), ...keysOf(overview.clients.filter(({ traits }) => traits))];
+  const places = new Map([...new Set(featured)].map((key, place) => [key, place]));
+  const named = new Set([...featured, ...tabledSubjects(overview)]);
+  const ranked = candidatesByKind(facts, labels, new Set(featured))
+    .flatMap((kind) => kind.sort((one, other) => other.weight - one.weight).map((candidate, turn) => ({ candidate, turn })))
+    .map(({ candidate, turn }) => {
+      const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as [SubjectKey, ...SubjectKey[]];
+      return { candidate, keys, place: Math.min(...keys.map((key) => places.get(key) ?? places.size + turn)) };
+    })
+    .filter(({ keys }) => !isFiltered || keys.some((key) => named.has(key)))
+    .sort((one, other) => one.place - other.place)
+    .slice(0, MAX_PAGE_SUBJECTS);
+
+  const byOptions = indexed(ranked, ({ candidate }) => candidate.options.join(' '));
+  const relatedTo = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
+  const caveats = unseenCaveats(facts);
+  const items = sumOf([facts.flows, facts.usages, facts.connections, facts.offsets, facts.failures], ({ length }) => length);
+  const maxPages = Math.max(MIN_PAGES, SEARCHED_ITEMS / items);
+  let room = MAX_PAGE_SUBJECT_TEXT;
+  return ranked.map(({ candidate: { label, options, subjects }, keys }, index) => {
+    const page = index < maxPages && room > 0 ? pageOf(facts, { ...NO_SUBJECTS, ...subjects }) : null;
+    const content = page && contentOf({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] }, labels, relatedTo);
+    room -= JSON.stringify(content).length;
+    return { name: label.name, subjects: keys, see: ['describe', ...options], content: room >= 0 ? content : null };
+  });
+}
+
+const keysOf = (labels: readonly Label[]) => labels.map(({ subject }) => subject);
+
+function tabledSubjects({ topics, clients, brokers }: Overview): SubjectKey[] {
+  return keysOf([...topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]), ...clients, ...brokers]);
+}
+
+/** A host has a page if it has clients without an id, or if a finding names it and it has no clients at all. */
+function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
+  const { cluster, flows, usages } = facts;
+  const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(cluster));
+  const byHost = indexed(clients, ({ host }) => host);
+  const hosts = unique([...clients, ...facts.connections], ({ host }) => host).filter(
+    (host) => byHost.get(host)?.some(({ id }) => !id) ?? featured.has(labels.label('host', host).subject),
+  );
+  const weights = new Map<unknown, number>();
+  const weigh = (subjects: readonly unknown[], weight: number) => {
+    for (const subject of subjects) weights.set(subject, (weights.get(subject) ?? 0) + weight);
+  };
+  for (const flow of flows) weigh([flow.topic, ...facts.groupsOf(flow)], flow.bytes);
+  for (const { origin, requests } of usages) weigh([origin.client, brokerAt(cluster, origin.server)], requests);
+  const weightOf = (subjects: readonly unknown[]) => sumOf(subjects, (subject) => weights.get(subject) ?? 0);
+  return [
+    brokers.map((broker) => ({
+      label: labels.brokerLabel(broker),
+      aliases: [
+        labels.brokerLabel({ ...broker, clusterId: null }).subject,
+        ...broker.servers.map(({ address }): SubjectKey => `broker ${labels.text(say.endpoint(address))}`),
+      ],
+      options: brokerOption(broker),
+      subjects: { brokers: [broker] },
+      weight: weightOf([broker]),
+    })),
+    topics.map((topic) => ({
+      label: labels.topicLabel(topic),
+      aliases: [labels.label('topic', topic.name).subject],
+      options: topicOption(topic),
+      subjects: { topics: [topic] },
+      weight: weightOf([topic]),
+    })),
+    groups.map((group) => ({
+      label: labels.groupLabel(group),
+      aliases: [labels.label('group', group.id).subject],
+      options: groupOption(group),
+      subjects: { groups: [group] },
+      weight: weightOf([group]),
+    })),
+    Array.from(
+      indexed(
+        clients.filter(({ id }) => id),
+        ({ id }) => id,
+      ).values(),
+      (same) => ({
+        label: labels.label('client', same[0].id),
+        aliases: [],
+        options: clientOption(same[0]),
+        subjects: { clients: same, hosts: unique(same, ({ host }) => host) },
+        weight: weightOf(same),
+      }),
+    ),
+    hosts.map((host) => ({
+      label: labels.label('host', host),
+      aliases: byHost.has(host) ? [labels.label('client', null).subject] : [],
+      options: ['--client', host],
+      subjects: { clients: byHost.get(host) ?? [], hosts: [host] },
+      weight: weightOf(byHost.get(host) ?? []),
+    })),
+  ];
+}
+
+function contentOf(page: Description, labels: Labels, relatedTo: (options: readonly string[]) => SubjectKey[]): PageContent {
+  const linked = (text: Message) => labels.linked(text);
+  return {
+    title: linked(page.title),
+    introduction: page.introduction.map(linked),
+    caveats: (page.caveats ?? []).map(linked),
+    sections: page.sections.map(({ note, rows = [], facts = [], ...section }) => ({
+      ...section,
+      ...(note && { note: linked(note) }),
+      rows: rows.map(({ cells, tone }) => ({ cells: cells.map(linked), ...(tone && { tone }) })),
+      facts: facts.map(linked),
+    })),
+    related: [...new Set(page.related.flatMap(relatedTo))].slice(0, MAX_RELATED),
+  };
+}

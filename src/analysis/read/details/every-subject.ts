@@ -1,0 +1,18 @@
+import type { Details } from '../../model/details/details.ts';
+import type { Scope } from '../../scope/scope.ts';
+import { EverySubject } from '../../scope/subject-choice.ts';
+import type { Reader } from '../reader.ts';
+import { clientDetails } from './clients.ts';
+import { fetchDetails } from './fetches.ts';
+import { nodeDetails, serverErrors } from './nodes.ts';
+import { partitionDetails } from './partitions.ts';
+import { replicaDetails } from './replicas.ts';
+import { requestDetails } from './requests.ts';
+
+/** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
+export function everySubjectReaders(details: Details, scope: Scope): Reader[] {
+  const choice = new EverySubject(scope.cluster);
+  return [requestDetails, nodeDetails, replicaDetails, serverErrors, clientDetails, partitionDetails, fetchDetails].map((readerOf) =>
+    readerOf(details, choice, scope),
+  );
+}

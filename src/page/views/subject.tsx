@@ -1,0 +1,134 @@
+import { many } from '../../base/text/quantities.ts';
+import { absenceText, isBlank, type Section } from '../../contract/description.ts';
+import { type LinkedText, type PageContent, type SubjectKey, type SubjectPage, unlinked } from '../../contract/overview.ts';
+import { usePage } from '../context.ts';
+import { commandOf, day, spanText, titleOf } from '../format.ts';
+import { fragmentOf } from '../view.ts';
+import { Linked, PageLinks } from './controls.tsx';
+
+/** The pages of `describe` for the name in the URL: one for each cluster that has the name. */
+export function Subject() {
+  const { report, view, pages } = usePage();
+  const chosen = pages.get(view.page as SubjectKey) ?? [];
+  return (
+    <>
+      <nav>
+        <a href={fragmentOf({ ...view, page: '' })}>
+          Report of <bdi>{titleOf(report)}</bdi>
+        </a>
+      </nav>
+      {chosen.map((page) => (
+        <article key={page}>{page.content ? <Content {...page.content} see={page.see} /> : <Omitted {...page} />}</article>
+      ))}
+      {chosen.length === 0 && <Title text={['The page of this link is not in this report']} />}
+    </>
+  );
+}
+
+function Title({ text }: { readonly text: LinkedText }) {
+  return (
+    <h1 tabIndex={-1}>
+      <bdi>{unlinked(text).replace(/^./, (first) => first.toUpperCase())}</bdi>
+    </h1>
+  );
+}
+
+function Omitted({ name, subjects: [own], see }: SubjectPage) {
+  return (
+    <>
+      <Title text={[own.startsWith('broker ') ? own : `${own.split(' ', 1)[0]} ${name.replace(/^topic id /, 'id ')}`]} />
+      <p>This page is left out to keep the report small.</p>
+      <Command label="This command prints it" words={see} />
+    </>
+  );
+}
+
+/** If the capture came from a pipe, the command has a placeholder for it. A redacted report has no commands. */
+function Command({ label, words }: { readonly label: string; readonly words: readonly string[] }) {
+  const { report } = usePage();
+  if (report.isRedacted) return null;
+  return (
+    <p class="advice">
+      {label}: <code>{commandOf({ ...report, inputArguments: report.inputArguments ?? ['CAPTURE'] }, words)}</code>
+    </p>
+  );
+}
+
+function Content({ title, introduction, caveats = [], sections, related, see }: PageContent & Pick<SubjectPage, 'see'>) {
+  const { report, axis } = usePage();
+  const absent = sections.filter((section) => section.absent !== undefined);
+  return (
+    <>
+      <Title text={title} />
+      <Paragraphs texts={introduction} style="soft" />
+      {report.edges.length > 0 && <p class="soft">{`${day(axis.start)}, ${spanText(axis)} UTC`}</p>}
+      <Paragraphs texts={caveats} style="notable" />
+      {sections.map((section) =>
+        section === absent[0] ? (
+          <p key={section} class="absent">
+            {absenceText(absent, unlinked)}
+          </p>
+        ) : (
+          !isBlank(section) && <PageSection key={section} {...section} />
+        ),
+      )}
+      {related.length > 0 && (
+        <section>
+          <h2>Related pages</h2>
+          <p class="facts">
+            <PageLinks subjects={related} />
+          </p>
+        </section>
+      )}
+      <Command label="To print this page with all its rows" words={[...see, '--full']} />
+    </>
+  );
+}
+
+function Paragraphs({ texts, style = '' }: { readonly texts: readonly LinkedText[]; readonly style?: string }) {
+  return texts.map((text) => (
+    <p key={text} class={style}>
+      <Linked text={text} />
+    </p>
+  ));
+}
+
+function PageSection({ title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose }: Section<LinkedText>) {
+  const styleOf = (index: number) => (columns[index]?.isNumber ? 'number' : prose && index === columns.length - 1 ? 'prose' : '');
+  return (
+    <section>
+      <div class="bar">
+        <h2>{title}</h2>
+        {note && <Paragraphs texts={[note]} style="soft" />}
+      </div>
+      {rows.length > 0 && (
+        <table>
+          {columns.some(({ heading }) => heading !== '') && (
+            <thead>
+              <tr>
+                {columns.map(({ heading }, index) => (
+                  <th key={index} class={styleOf(index)}>
+                    {heading}
+                  </th>
+                ))}
+              </tr>
+            </thead>
+          )}
+          <tbody>
+            {rows.map(({ cells, tone }) => (
+              <tr key={cells} class={tone}>
+                {cells.map((cell, index) => (
+                  <td key={index} class={styleOf(index)} data-heading={columns[index]?.heading}>
+                    <Linked text={cell} />
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {omittedLines > 0 && <p class="soft">{many(omittedLines, 'more line')} with the command at the end of this page.</p>}
+      <Paragraphs texts={facts} />
+    </section>
+  );
+}

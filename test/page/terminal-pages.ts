@@ -1,0 +1,37 @@
+import { type Description, isBlank, SECTION_ROWS } from '../../src/contract/description.ts';
+import { messageText } from '../../src/contract/message.ts';
+import { type SubjectPage, unlinked } from '../../src/contract/overview.ts';
+import type { FilterOptions } from '../../src/filters/filter-options.ts';
+import { describeAnswer } from '../../src/library/describe.ts';
+import { observe } from '../../src/library/reading.ts';
+import { pageClock } from '../../src/output/page/page-data.ts';
+import { safeText } from '../../src/output/safe-text.ts';
+
+/** A page as lines of text, without the counts of keys, which a report lacks. */
+function linesOf<Text extends readonly unknown[]>(page: Omit<Description<Text>, 'related'>, textOf: (text: Text) => string): string[] {
+  const sections = page.sections.filter(
+    (section) => section.title !== 'Keys and values' && (section.absent !== undefined || !isBlank(section)),
+  );
+  return [
+    ...[page.title, ...page.introduction, ...(page.caveats ?? [])].map(textOf),
+    ...sections.flatMap(({ title, note, absent, columns = [], rows = [], facts = [], omittedLines }) => [
+      [title, note && textOf(note), absent, omittedLines].join(' | '),
+      columns.map(({ heading }) => heading).join(' | '),
+      ...rows.map(({ cells }) => cells.map(textOf).join(' | ')),
+      ...facts.map(textOf),
+    ]),
+  ];
+}
+
+/** The lines of a report's page, and of the page that its command gives. */
+export async function withTerminalPage(file: string, { content, see }: SubjectPage, window: FilterOptions = {}) {
+  const [, option = '', value] = see;
+  const filter = { ...window, [option === '--client-id' ? 'clientId' : option.slice(2)]: value };
+  const answer = describeAnswer([file], { filter }, true);
+  const record = await observe([file], {}, answer);
+  const inReport = content === null ? [] : linesOf(content, unlinked);
+  const all = answer
+    .pages(record, { clock: pageClock(record), explain: () => null, maxRows: SECTION_ROWS })
+    .map((page) => linesOf(page, (text) => safeText(messageText(text))));
+  return { inReport, onTerminal: all.find(([title]) => title === inReport[0]) ?? [] };
+}
