@@ -1,6 +1,6 @@
 import type { Command, Option } from '../src/cli/arguments/command.ts';
 import { COMMANDS, DEFAULT_COMMAND, NAMED_COMMANDS } from '../src/cli/arguments/commands.ts';
-import { EXIT_CODES, optionDescription, optionsByGroup, valueSyntax } from '../src/cli/arguments/help.ts';
+import { EXIT_CODES, operandForms, optionDescription, optionsByGroup, valueSyntax } from '../src/cli/arguments/help.ts';
 
 /** The manual page in man(7) macros, from the tables of commands and options. */
 export function manPage(version: string): string {
@@ -49,9 +49,13 @@ export function manPage(version: string): string {
   ].join('\n')}\n`;
 }
 
-function synopsis({ name, operand, inputs }: Command): string[] {
-  const words = [name && `\\fB${name}\\fR`, operand && `\\fI${operand.name}\\fR`, '[\\fIoptions\\fR]', inputs && `\\fI${inputs}\\fR`];
-  return ['.PP', '.nf', `\\fBkafka\\-dissect\\fR ${words.filter(Boolean).join(' ')}`, '.fi'];
+function synopsis(command: Command): string[] {
+  const { name, inputs } = command;
+  const lines = operandForms(command).map((form) => {
+    const words = [name && `\\fB${name}\\fR`, form.replace(/[A-Z]+/, '\\fI$&\\fR'), '[\\fIoptions\\fR]', inputs && `\\fI${inputs}\\fR`];
+    return `\\fBkafka\\-dissect\\fR ${words.filter(Boolean).join(' ')}`;
+  });
+  return ['.PP', '.nf', ...lines, '.fi'];
 }
 
 function optionItem([name, option]: [string, Option]): string[] {

@@ -1,6 +1,7 @@
 import { nearest } from '../base/text/nearest.ts';
 import { MAX_TOPIC_NAMES } from '../limits.ts';
 import type { TextTest } from './pattern.ts';
+import { looksLikeTopicId } from './topic-choice.ts';
 
 const LISTED = 4;
 /** `Topic.MAX_NAME_LENGTH` is 249. */
@@ -45,7 +46,8 @@ export class Misses {
 }
 
 function listed(names: readonly string[]): string {
-  const shown = names.slice(0, LISTED).map((name) => JSON.stringify(name));
+  const idsLast = names.toSorted((one, other) => Number(looksLikeTopicId(one)) - Number(looksLikeTopicId(other)));
+  const shown = idsLast.slice(0, LISTED).map((name) => JSON.stringify(name));
   return shown.join(', ') + (names.length > LISTED ? ` and ${names.length - LISTED} more` : '');
 }
 

@@ -10,6 +10,11 @@ const ANY_TYPE = /^[^/]*:/;
 /** The most unresolved topic ids that are kept. The diagnostic lists a few of them. */
 const REMEMBERED_IDS = 1000;
 
+/** A name can have the length of an id, but an id almost always has a capital letter. */
+export function looksLikeTopicId(text: string): boolean {
+  return ID.test(text) && text !== text.toLowerCase();
+}
+
 /**
  * Matches topics against `--resource` and `--topic`, by name or by id. It also counts the exchanges that could not be matched because the
  * name of a topic id was unknown.
@@ -29,7 +34,7 @@ export class TopicChoice implements TopicFilter {
     this.#test = test;
     this.#asked = parts.filter((part) => TOPIC_TYPE.test(part) || !ANY_TYPE.test(part)).map((part) => part.replace(TOPIC_TYPE, ''));
     this.hasIds = this.#asked.some((part) => ID.test(part));
-    this.needsNames = !this.#asked.includes('*') && this.#asked.some((part) => !ID.test(part) || part === part.toLowerCase());
+    this.needsNames = !this.#asked.includes('*') && this.#asked.some((part) => !looksLikeTopicId(part));
   }
 
   /** Patterns apply only to names, since `a*` would match ids by chance. */

@@ -12,18 +12,49 @@ import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
+import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
+import { inputName } from '../base/platform/open-source.ts';
+import { filterWords } from '../base/text/filter-words.ts';
 import type { DescribeRow, Description } from '../contract/description.ts';
 import type { SummaryRecord } from '../contract/records.ts';
+import { FilterError } from '../errors.ts';
 import { Filter } from '../filters/filter.ts';
+import type { FilterOptions } from '../filters/filter-options.ts';
 import { PacketNames } from '../origin/instants.ts';
 import { BROKER, TOPIC } from '../protocol/schema/enums.ts';
-import { type Answer, analysisPass } from './answer.ts';
+import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
+
+const DESCRIBE_FILTERS = ['topic', 'group', 'clientId', 'client', 'resource', 'key', 'since', 'until', 'localTime'] as const;
+
+/** The settings of {@link describe}. */
+export interface DescribeSettings extends ReadSettings {
+  /** `topic`, `group`, `resource`, `clientId` or `client` names the subject. `key` selects configs, and `since` and `until` a time. */
+  readonly filter?: Pick<FilterOptions, 'topic' | 'group' | 'clientId' | 'client' | 'resource' | 'key' | 'since' | 'until' | 'localTime'>;
+}
+
+/**
+ * Returns the rows about one topic, group, client or broker, or about all of them if the filter names none: the rows of the command
+ * `describe`. Rejects and throws as {@link dissect} does.
+ *
+ * ```ts
+ * const lags = (await describe('capture.pcap', { filter: { group: 'billing' } })).filter((row) => row.type === 'lag');
+ * ```
+ */
+export async function describe(captures: GivenCapture | readonly GivenCapture[], settings: DescribeSettings = {}): Promise<DescribeRow[]> {
+  const others = Object.fromEntries(
+    Object.entries(settings.filter ?? {}).filter(([name]) => !DESCRIBE_FILTERS.some((each) => each === name)),
+  );
+  const [option] = filterWords(others)[0] ?? [];
+  if (option !== undefined) throw new FilterError(`describe has no option ${option}`);
+  const inputs = captureInputs(captures);
+  return answerRows(inputs, settings, describeAnswer(inputs.map(inputName), settings, false));
+}
 
 export interface DescribeAnswer extends Answer<DescribeRow> {
   /** The options that name the subject; null for the index. */
   readonly subject: Filter | null;
-  /** Call either this or `rows`, once, after the captures have been read. */
+  /** Call this after the captures have been read. */
   pages(record: SummaryRecord, style: PageStyle): Description[];
 }
 

@@ -5,6 +5,7 @@ import { UsageError } from '../usage-error.ts';
 import type { Arguments, Command, Option, OptionTable } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, OPTIONS } from './commands.ts';
 import { normalizeOptions } from './spellings.ts';
+import { takeSubject } from './subject-words.ts';
 import { listed, misplacedFilter, missingValue, misspeltCommand, unknownChoice, unknownOption } from './suggestions.ts';
 
 /** What a command line asks for. */
@@ -42,28 +43,34 @@ export function readCommandLine(args: readonly string[]): CommandLine {
 
   // Declare only the options that were given: declaring all of them would make a short run 10% slower.
   const options = Object.fromEntries(Object.entries(command.options).filter(([name]) => given.includes(name)));
-  const parser = parserOf(options).fail((message) => throwIfProblem(rewordYargsError(message, command, words)));
+  const parser = parserOf(options, command).fail((message) => throwIfProblem(rewordYargsError(message, command, words)));
   const { _: __, read = [], '--': rest = [], ...values } = parser.parseSync(words);
   const [, operand = ''] = at < 0 ? [] : positionals.splice(at, command.operand ? 2 : 1);
   throwIfProblem(operandProblem(command, operand));
-  const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
-  throwIfProblem(misplacedFilter(inputs));
   const afterRedact = args.find((_, index) => args[index - 1] === '--redact');
-  return { command, asksFor: 'run', parsed: { ...values, operand, inputs, afterRedact } };
+  const subject = command.subjectKinds && takeSubject(positionals, afterRedact);
+  const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
+  throwIfProblem(misplacedFilter(subject?.kind === null ? [subject.name, ...inputs] : inputs, command));
+  return { command, asksFor: 'run', parsed: { ...values, operand, subject, inputs, afterRedact } };
 }
 
 /** A yargs instance that parses and validates these options. */
-function parserOf(options: OptionTable): Argv {
+function parserOf(options: OptionTable, command: Command): Argv {
   const parser = yargs().scriptName('kafka-dissect').detectLocale(false).help(false).version(false);
   for (const [name, option] of Object.entries(options)) {
-    const coerce = (given: string | string[]) => optionValue(name, option, [given].flat());
+    const coerce = (given: string | string[]) => optionValue(name, option, [given].flat(), command);
     parser.option(name, option.type === 'string' ? { ...option, coerce } : option);
   }
   return parser.parserConfiguration(configuration).strictOptions();
 }
 
 /** The value of an option that was given once or more. */
-function optionValue(name: string, { array, isList, choices, synonyms, coerce }: Option, given: readonly string[]): unknown {
+function optionValue(
+  name: string,
+  { array, isList, choices, synonyms, coerce }: Option,
+  given: readonly string[],
+  command: Command,
+): unknown {
   if (array) return given;
   const values = [...new Set(given.map((value) => synonyms?.get(value) ?? value))];
   // The values of --redact are secret, so the message doesn't repeat them.
@@ -73,14 +80,14 @@ function optionValue(name: string, { array, isList, choices, synonyms, coerce }:
     throwIfProblem(`--${name} is given twice, and a regular expression stands alone: write one, as in --${name} '/a|b/'`);
   // `--error` alone asks for any error.
   const value = values.includes('') ? '' : values.join(',');
-  if (choices !== undefined && !choices.includes(value)) throwIfProblem(unknownChoice(name, choices, value));
+  if (choices !== undefined && !choices.includes(value)) throwIfProblem(unknownChoice(name, choices, value, command));
   return coerce === undefined ? value : coerce(value);
 }
 
 /** Rewrites an error message of yargs so that it says how to fix the command line. */
 function rewordYargsError(message: string, command: Command, words: readonly string[]): string {
   return message
-    .replace(/^Unknown arguments?: ([^,]+).*/s, (_, name: string) => unknownOption(Parser.decamelize(name), command))
+    .replace(/^Unknown arguments?: ([^,]+).*/s, (_, name: string) => unknownOption(Parser.decamelize(name), command, words))
     .replace(/^Not enough arguments following: (.+)/, (_, name: string) => missingValue(name, command, words))
     .replace(/^Arguments (\S+) and (\S+) are mutually exclusive/, '--$1 and --$2 exclude each other: leave one out')
     .replace(/^[\w ]+:\s+(\S+) -> (\S+)$/, '--$1 needs --$2');

@@ -1,6 +1,7 @@
 import type { InferredOptionType, Options } from 'yargs';
 import type { ExitCode } from '../exit-code.ts';
 import type { Streams } from '../io/streams.ts';
+import type { SubjectWords } from './subject-words.ts';
 
 /** The headings of `--help`, in their order. */
 export const OPTION_GROUPS = ['Input', 'Comparison', 'Filters', 'Output', 'Trees', 'Privacy', 'Diagnostics', 'Help'] as const;
@@ -36,6 +37,7 @@ export type Arguments<Table extends OptionTable> = Parsed<Table> & Positionals;
 export interface Positionals {
   /** Empty for a command that takes no operand. */
   readonly operand: string;
+  readonly subject?: SubjectWords | undefined;
   readonly inputs: readonly string[];
   /** The word after a `--redact` without `=`, which may have been meant as its key. */
   readonly afterRedact: string | undefined;
@@ -47,6 +49,8 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly name: string;
   /** The required word after the command name: `NAME` in `explain NAME`. */
   readonly operand?: { readonly name: string; readonly choices?: readonly string[] };
+  /** The kinds of subject that may be named before the inputs: `topic` in `describe topic orders`. */
+  readonly subjectKinds?: readonly string[];
   /** The placeholder for the remaining arguments, if the command takes any: `CAPTURE..`. */
   readonly inputs?: string;
   /** One line, for lists of commands. */

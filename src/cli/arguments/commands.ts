@@ -1,3 +1,4 @@
+import { SUBJECT_KINDS } from '../../contract/subject-kinds.ts';
 import { type Command, defineCommand } from './command.ts';
 import { shells } from './completion-scripts.ts';
 import * as options from './options.ts';
@@ -47,15 +48,18 @@ export const NAMED_COMMANDS: readonly Command[] = [
   }),
   defineCommand({
     name: 'describe',
+    subjectKinds: SUBJECT_KINDS,
     inputs: 'CAPTURE..',
     describe: 'Show one page of facts about a topic, group, client or broker',
     about:
       'Shows what captures prove about one topic, group, client or broker: first what went wrong, then its configs or settings, ' +
-      'partitions, offsets, members, requests and connections. Without a subject, it shows the configs that are overridden, and an index.',
+      'partitions, offsets, members, requests and connections. Without a subject, it shows the configs that are overridden, and an index.\n\n' +
+      'NAME is exact: a topic, a group, a client id or address, or a broker id. Without its kind, the captures are read twice. ' +
+      'A word that names a file is read as a capture; topic/NAME avoids that.',
     examples: [
       ['$0 describe capture.pcap', 'the overridden configs, and an index'],
-      ['$0 describe --topic orders capture.pcap', 'one topic'],
-      ['$0 describe --client-id billing capture.pcap', 'one client; also --group and --resource broker:1'],
+      ['$0 describe topic orders capture.pcap', 'one topic; also group billing, client billing-1 and broker 1'],
+      ['$0 describe orders capture.pcap', 'the topic, group, client or broker of that name'],
       ['$0 describe --key retention.ms capture.pcap', 'one config of all resources'],
     ],
     options: options.describeOptions,

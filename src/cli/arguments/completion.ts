@@ -1,6 +1,7 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { resourceTypes } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { inputNamed, matches } from '../run/input-files.ts';
 import type { Command, Option } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, NAMED_COMMANDS } from './commands.ts';
 import { type Shell, shells } from './completion-scripts.ts';
@@ -38,7 +39,7 @@ function candidates(command: Command, before: readonly string[], current: string
   const option = optionNamed(command, last);
   if (option?.type === 'string') return valuesOf(option, current).map((text) => ({ text }));
   if (current.startsWith('-')) return optionsOf(command).map(({ name, describe }) => ({ text: `--${name}`, about: describe }));
-  if (command.name !== '' && last === command.name) return operandsOf(command).map((text) => ({ text }));
+  if (command.name !== '' && last === command.name) return operandsOf(command, current).map((text) => ({ text }));
   return command.name === '' ? NAMED_COMMANDS.map(({ name, describe }) => ({ text: name, about: describe })) : [];
 }
 
@@ -50,7 +51,9 @@ function optionNamed(command: Command, word: string): NamedOption | undefined {
   return optionsOf(command).find(({ name, alias }) => word === `--${name}` || word === `-${alias}`);
 }
 
-function operandsOf({ name, operand }: Command): readonly string[] {
+function operandsOf({ name, operand, subjectKinds }: Command, current: string): readonly string[] {
+  // A shell completes files only if there is no candidate, so `broker` would hide `broker1.pcap`.
+  if (subjectKinds) return current === '' || matches(inputNamed(`${current}*`))[0]?.kind === 'missing' ? subjectKinds : [];
   return name === 'explain' ? explainedNames() : (operand?.choices ?? []);
 }
 

@@ -77,7 +77,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
        kafka-dissect COMMAND [options] CAPTURE..
 
   summary CAPTURE             what went wrong, and why
-  describe CAPTURE            overridden configs; with --topic, all about one
+  describe [NAME] CAPTURE     one topic, group, client or broker; or overrides
   trace CAPTURE               what clients did, step by step
   traffic CAPTURE             producers, consumers and lag
   timeline CAPTURE            who changed which config, and when
@@ -112,8 +112,16 @@ export function shortHelp(command: Command): string {
   ].join('\n\n')}\n`;
 }
 
-function usageOf({ name, operand, inputs }: Command): string {
-  return ['Usage: kafka-dissect', name, operand?.name, '[options]', inputs].filter(Boolean).join(' ');
+/** The forms of a command line, as the words between the command's name and `[options]`. */
+export function operandForms({ operand, subjectKinds }: Command): string[] {
+  return subjectKinds ? ['[NAME]', `${subjectKinds.join('|')} NAME`] : [operand?.name ?? ''];
+}
+
+function usageOf(command: Command): string {
+  const lines = operandForms(command).map((form) =>
+    ['kafka-dissect', command.name, form, '[options]', command.inputs].filter(Boolean).join(' '),
+  );
+  return `Usage: ${lines.join('\n       ')}`;
 }
 
 function examplesOf({ examples }: Command): string[] {

@@ -5,31 +5,36 @@ import { COMMANDS, NAMED_COMMANDS } from './commands.ts';
 
 // Error messages for mistakes in a command line, with suggested corrections.
 
-/** Options of tcpdump, tshark and Kafka's own tools that we don't support, and what to type instead. */
-const ALTERNATIVES: Readonly<Record<string, string>> = {
-  A: '--show-records prints the contents of records',
-  D: 'tcpdump -D lists the interfaces',
-  T: '--json prints NDJSON, -V whole trees',
-  X: '-f tree --hex prints the bytes',
-  Y: '--resource, --client-id, --server and other filters choose exchanges',
-  s: 'packets are read whole',
-  v: '-V prints whole trees, --verbose all warnings, --version the version',
-  x: '-f tree --hex prints the bytes',
-  broker: 'use --resource broker:ID or --server ADDRESS',
-  config: 'use --key NAME',
-  host: 'use --server ADDRESS or --client ADDRESS',
-  port: 'use --server PORT',
+/** Options of tcpdump, tshark and Kafka's own tools that we don't support, and what to type instead, the fullest advice first. */
+const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
+  A: ['--show-records prints the contents of records'],
+  D: ['tcpdump -D lists the interfaces'],
+  T: ['--json prints NDJSON, -V whole trees', '--json prints NDJSON'],
+  X: ['-f tree --hex prints the bytes'],
+  Y: ['--resource, --client-id, --server and other filters choose exchanges', '--topic, --group and --client-id choose a subject'],
+  s: ['packets are read whole'],
+  v: ['-V prints whole trees, --verbose all warnings, --version the version', '--verbose prints all warnings, --version the version'],
+  x: ['-f tree --hex prints the bytes'],
+  broker: ['use --resource broker:ID or --server ADDRESS'],
+  config: ['use --key NAME'],
+  host: ['use --server ADDRESS or --client ADDRESS', 'use --client ADDRESS or --resource broker:ADDRESS:PORT'],
+  port: ['use --server PORT', 'use --resource broker:ADDRESS:PORT'],
 };
 
 /** Matches the start of a tcpdump capture filter. */
 const CAPTURE_FILTER = /^(?:not|port|portrange|host|net|src|dst|tcp|udp|ip|ip6|ether)(?:\s|$)/;
 
-export function unknownOption(name: string, command: Command): string {
+export function unknownOption(name: string, command: Command, words: readonly string[]): string {
   const dashed = `${name.length === 1 ? '-' : '--'}${name}`;
   const owners = NAMED_COMMANDS.filter(({ options }) => Object.hasOwn(options, name)).map((owner) => owner.name);
   if (owners.length > 0 && command.name === '') return `${dashed} is an option of ${listed(owners, 'and')}`;
   const problem = `${command.name === '' ? 'there is' : `${command.name} has`} no option ${dashed}`;
-  if (Object.hasOwn(ALTERNATIVES, name)) return `${problem}: ${ALTERNATIVES[name]}`;
+  if (command.subjectKinds?.includes(name)) {
+    const [, id = 'ID'] = / --broker[ =](\d+) /.exec(` ${words.join(' ')} `) ?? [];
+    return `${problem}: use ${command.name} ${name} ${id}`;
+  }
+  const advice = Object.hasOwn(ALTERNATIVES, name) ? adviceFor(command, ALTERNATIVES[name] ?? []) : null;
+  if (advice !== null) return `${problem}: ${advice}`;
   const meant = name.length === 1 ? null : nearest(name, Object.keys(command.options));
   return meant === null ? problem : `${problem}: did you mean --${meant}?`;
 }
@@ -40,10 +45,10 @@ export function missingValue(name: string, command: Command, words: readonly str
   return `--${name} needs ${listed(command.options[name]?.choices ?? ['a value'], 'or')}`;
 }
 
-export function unknownChoice(name: string, choices: readonly unknown[], value: string): string {
+export function unknownChoice(name: string, choices: readonly unknown[], value: string, command: Command): string {
   const owners = COMMANDS.filter(({ options }) => options[name]?.choices?.includes(value));
   const names = owners.map((owner) => owner.name || 'kafka-dissect without a command');
-  const hint = names.length > 0 ? `that is for ${listed(names, 'or')}` : captureFilterHint(value);
+  const hint = names.length > 0 ? `that is for ${listed(names, 'or')}` : captureFilterHint(value, command);
   return `--${name} takes ${listed(choices, 'or')}, not ${value}${hint === null ? '' : `; ${hint}`}`;
 }
 
@@ -55,10 +60,10 @@ export function misspeltCommand(word: string | undefined): string | null {
 }
 
 /** Detects a capture filter at the end of the command line, where tcpdump users are used to typing it. */
-export function misplacedFilter(inputs: readonly string[]): string | null {
+export function misplacedFilter(inputs: readonly string[], command: Command): string | null {
   const at = inputs.findIndex((word) => CAPTURE_FILTER.test(word) && !existsSync(word));
   const filter = inputs.slice(at).join(' ');
-  return at < 0 ? null : `${filter} is not a file: ${captureFilterHint(filter)}`;
+  return at < 0 ? null : [`${filter} is not a file`, captureFilterHint(filter, command)].filter(Boolean).join(': ');
 }
 
 /** `tree, ndjson or line` */
@@ -67,7 +72,13 @@ export function listed(words: readonly unknown[], conjunction: 'and' | 'or'): st
 }
 
 /** Says how to pass `text` if it is a tcpdump capture filter; otherwise null. */
-function captureFilterHint(text: string): string | null {
-  if (!CAPTURE_FILTER.test(text)) return null;
-  return `write --filter '${text}' with --interface, or --server and --client for files`;
+function captureFilterHint(text: string, command: Command): string | null {
+  if (!CAPTURE_FILTER.test(text) || !('filter' in command.options)) return null;
+  return `write --filter '${text}' with --interface${adviceFor(command, [', or --server and --client for files']) ?? ''}`;
+}
+
+/** The first of these texts that names only options of the command. */
+function adviceFor({ options }: Command, texts: readonly string[]): string | null {
+  const taken = Object.entries(options).flatMap(([name, { alias }]) => [`--${name}`, `-${alias}`]);
+  return texts.find((text) => (text.match(/--[a-z-]+|-V/g) ?? []).every((option) => taken.includes(option))) ?? null;
 }

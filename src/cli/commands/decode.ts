@@ -32,6 +32,7 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   const printer = new (chosenFormat(printing, streams) === 'tree' ? TreePrinter : NdjsonPrinter)(writer.buffer, style);
   const { pieces, notes, failure } = await readPastes(parsed.inputs, streams);
   if (!parsed.noPager) streams.allowPager();
+  if (failure) streams.stderr(noteText([`error: ${failure}`]), true);
   const note = (text: string) => {
     writer.flush();
     if (!parsed.quiet) streams.stderr(noteText([text]));
@@ -66,7 +67,8 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   }
   writer.flush();
   const later = unknown?.laterBytes ? `  Nor could ${many(unknown.laterBytes, 'later byte')} be decoded.` : '';
-  if (unknown || failure) throw new InputError([unknown?.text, later, failure].filter(Boolean).join('\n'));
+  if (unknown) throw new InputError([unknown.text, later].filter(Boolean).join('\n'));
+  if (failure) return ExitCode.unreadable;
   return isLossy && parsed.strict ? ExitCode.lossy : ExitCode.ok;
 }
 

@@ -9,9 +9,11 @@ import type { describeOptions } from '../arguments/options.ts';
 import type { ExitCode } from '../exit-code.ts';
 import type { Streams } from '../io/streams.ts';
 import { formatOf, printsTables, tablesOf, withRowFormat } from '../print/answers.ts';
-import { nothingMatches } from '../print/filter-notes.ts';
+import { filterText, nothingMatches } from '../print/filter-notes.ts';
+import { filterFor, findSubject } from '../run/find-subject.ts';
 import { Run } from '../run/run.ts';
 import { answerSettings, printAnswer } from '../run/run-answer.ts';
+import { UsageError } from '../usage-error.ts';
 
 type Parsed = Arguments<typeof describeOptions>;
 
@@ -19,10 +21,13 @@ type Parsed = Arguments<typeof describeOptions>;
 const SECTION_ROWS = 20;
 
 export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
-  const parsed = withRowFormat(given, []);
+  const parsed = withSubject(withRowFormat(given, []), streams);
   const isForPages = printsTables(parsed, streams);
   return Run.of(parsed, streams, async (run) => {
-    const answer = describeAnswer(run.inputs.names, answerSettings(parsed), isForPages);
+    const found = parsed.subject ? await findSubject(parsed.subject.name, parsed, run) : {};
+    if (found === null) return;
+    const settings = answerSettings({ ...parsed, ...found } as Parsed);
+    const answer = { ...describeAnswer(run.inputs.names, settings, isForPages), isRepeat: parsed.subject !== undefined };
     if (isForPages) return printPages(run, parsed, answer, await run.read(answer));
     let isEmpty = true;
     function* rows(record: SummaryRecord) {
@@ -30,10 +35,25 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
         isEmpty = false;
         yield row;
       }
-      if (isEmpty && answer.subject) run.note(nothingMatches(answer.subject, record, run));
+      if (!isEmpty || !answer.subject) return;
+      const hasPage = answer.pages(record, { clock: String, explain: () => null, maxRows: 0 }).length > 0;
+      const advice = `Use -f table${parsed.rows ? ' without --rows' : ''}.`;
+      const onlyOnPage = `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}: its facts are only on its page. ${advice}`;
+      run.note(hasPage ? [onlyOnPage] : nothingMatches(answer.subject, record, run));
     }
     await printAnswer(run, parsed, { ...answer, rows }, () => '');
   });
+}
+
+/** Turns a kind and a name into the option that means the same. `subject` remains only if it is a name that has to be looked up. */
+function withSubject({ subject, ...parsed }: Parsed, { stdin }: Streams): Parsed {
+  if (subject === undefined) return parsed;
+  const { kind, name } = subject;
+  const hasOption = (parsed.topic ?? parsed.group ?? parsed.resource ?? parsed.clientId ?? parsed.client) !== undefined;
+  const hasCapture = parsed.inputs.length > 0 || parsed.interface !== undefined || stdin === 'data';
+  if (kind === null) return hasCapture && !hasOption ? { ...parsed, subject } : { ...parsed, inputs: [name, ...parsed.inputs] };
+  if (hasOption) throw new UsageError(`describe takes one subject: leave out either ${kind} ${name} or the option that names another`);
+  return { ...parsed, ...filterFor(kind, name) } as Parsed;
 }
 
 async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, record: SummaryRecord): Promise<void> {

@@ -33,6 +33,8 @@ export class Pager {
   #child: PagerProcess | null = null;
   #text: Uint8Array = new Uint8Array();
   #stderr = '';
+  /** Text that was written before the output. A pager scrolls it off the screen, so it is repeated afterwards. */
+  #reminder = '';
 
   /** Enables paging if stdout is a terminal. */
   allow(): void {
@@ -69,9 +71,13 @@ export class Pager {
     });
   }
 
-  /** Buffers text for stderr. Returns false if paging is off. */
-  bufferStderr(text: string): boolean {
+  /** Buffers text for stderr. Returns false if paging is off, or if the text is urgent and precedes all output. */
+  bufferStderr(text: string, isUrgent: boolean): boolean {
     if (this.#command === null) return false;
+    if (isUrgent && !this.#exceedsScreen && this.#text.length === 0) {
+      if (process.stderr.isTTY) this.#reminder += text;
+      return false;
+    }
     this.#stderr += text;
     return true;
   }
@@ -81,7 +87,7 @@ export class Pager {
     const child = this.#child;
     child?.stdin.end();
     if (child?.exitCode === null && child.signalCode === null) await new Promise((resolve) => child.once('exit', resolve));
-    const held = { stderr: this.#stderr, stdout: this.#text };
+    const held = { stderr: (child ? this.#reminder : '') + this.#stderr, stdout: this.#text };
     this.#command = this.#child = null;
     [this.#stderr, this.#text] = ['', new Uint8Array()];
     return held;

@@ -13,9 +13,9 @@ export class ProcessStreams implements Streams {
     if (!this.#pager.write(bytes)) writeAll(STDOUT, bytes);
   };
 
-  readonly stderr = (text: string): void => {
+  readonly stderr = (text: string, isUrgent = false): void => {
     try {
-      if (!this.#pager.bufferStderr(text)) writeAll(STDERR, Buffer.from(text));
+      if (!this.#pager.bufferStderr(text, isUrgent)) writeAll(STDERR, Buffer.from(text));
     } catch (error) {
       // If stderr can't be written, there is nowhere to report that.
       if (!(error instanceof OutputError)) throw error;

@@ -4,7 +4,8 @@ import type { WriteStream } from 'node:tty';
 export interface Streams {
   /** Writes synchronously, or queues the bytes for the pager. The caller may reuse the bytes afterwards. Throws an `OutputError`. */
   readonly stdout: (bytes: Uint8Array) => void;
-  readonly stderr: (text: string) => void;
+  /** `isUrgent`: the text doesn't wait for the pager, unless output has already been written. */
+  readonly stderr: (text: string, isUrgent?: boolean) => void;
   /** Null if stdout is not a terminal. A terminal of unknown size reports 0. */
   readonly terminal: { readonly columns: number; readonly rows: number } | null;
   /** Null if stderr is not a terminal. */

@@ -62,7 +62,7 @@ export async function tablesOf(parsed: AnswerArguments, run: Run): Promise<Table
   ]);
   const theme = await createTerminalTheme(parsed, streams);
   const files = {
-    captures: parsed.interface === undefined ? inputs.names.filter((name) => name !== '-') : [],
+    captures: inputs.fileNames,
     keyLogs: inputs.keyLogs,
     isRedacted: redactor !== null,
   };

@@ -61,10 +61,16 @@ export class Inputs {
     return this.#resolved.filter(({ captures }) => captures.length > 0).map(({ word }) => word);
   }
 
-  /** The arguments that would give another command the same inputs. */
+  /** The arguments that would give another command the same inputs, without missing files. */
   get words(): string[] {
-    const given = this.#resolved.flatMap(({ word, captures }) => (captures[0]?.kind === 'interface' ? ['-i', word] : [word]));
+    const present = this.#resolved.filter(({ captures }) => captures[0]?.kind !== 'missing');
+    const given = present.flatMap(({ word, captures }) => (captures[0]?.kind === 'interface' ? ['-i', word] : [word]));
     return [...this.#optionKeyLogs.flatMap(({ name }) => ['--keylog', name]), ...given];
+  }
+
+  /** The names of the captures that a suggested command can read again. */
+  get fileNames(): string[] {
+    return this.#captures.filter(({ name, kind }) => name !== '-' && kind !== 'interface' && kind !== 'missing').map(({ name }) => name);
   }
 
   /** A key log in the folder of the first capture, which is not used unless it is named. */

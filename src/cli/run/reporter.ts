@@ -25,7 +25,7 @@ export interface ReporterOptions {
   /** Leave out what the tables of `summary` already show. */
   readonly showsSummary?: boolean;
   /** Receives whole lines, including line feeds, in which terminal control characters are escaped. */
-  readonly write: (text: string) => void;
+  readonly write: (text: string, isUrgent?: boolean) => void;
 }
 
 /** A group of diagnostics whose messages differ only in numbers and quoted names. */
@@ -117,7 +117,7 @@ export class Reporter implements DiagnosticSink {
   }
 
   #print(code: DiagnosticCode, text: string): void {
-    this.#options.write(`kafka-dissect: ${diagnosticCodes[code].severity}: ${safeText(text)}\n`);
+    this.#options.write(`kafka-dissect: ${diagnosticCodes[code].severity}: ${safeText(text)}\n`, URGENT.has(code));
   }
 }
 

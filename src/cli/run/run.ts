@@ -243,10 +243,10 @@ export class Run {
   }
 
   /** Writes to stderr. Flushes stdout first, to keep the order on a terminal that shows both streams. */
-  #writeStderr(text: string): void {
+  #writeStderr(text: string, isUrgent = false): void {
     this.writer.flush();
     this.#progress?.clear();
-    this.streams.stderr(text);
+    this.streams.stderr(text, isUrgent);
   }
 }
 

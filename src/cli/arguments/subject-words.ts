@@ -1,0 +1,44 @@
+import { existsSync } from 'node:fs';
+import { SUBJECT_KINDS, type SubjectKind } from '../../contract/subject-kinds.ts';
+import { CAPTURE_NAME } from '../run/input-files.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** The subject that the words after `describe` name. `kind` is null for a name alone. */
+export interface SubjectWords {
+  readonly kind: SubjectKind | null;
+  readonly name: string;
+}
+
+/** Matches `topic`, `topics`, `topic/orders` and `topic:orders`, but not the remote path `broker:/tmp/dump`. */
+const KIND = new RegExp(`^(${SUBJECT_KINDS.join('|')})s?(?:[/:](?![/~])(.*))?$`, 's');
+const ARCHIVE_NAME = /\.(?:zip|tar|tgz|gz|zst)$/i;
+/** A word with these characters is a path or a pattern of files, unless a kind precedes it. */
+const PATH = /[/\\*?]/;
+
+/** Removes the words that name a subject from `words`. `possibleKey` may be the secret key of `--redact`, so it is never a name alone. */
+export function takeSubject(words: string[], possibleKey: string | undefined): SubjectWords | undefined {
+  const at = words.findIndex((word) => KIND.test(word) && !isFile(word));
+  if (at < 0) {
+    const [name = ''] = words;
+    if (name === '' || name === possibleKey || PATH.test(name) || isFile(name)) return undefined;
+    words.shift();
+    return { kind: null, name };
+  }
+  const [, kind, joined] = KIND.exec(words[at] as string) as RegExpExecArray;
+  const name = joined ?? words[at + 1] ?? '';
+  if (name === '' || (joined === undefined && isFile(name))) {
+    const hint =
+      existsSync(name) && !hasCaptureName(name) ? `: ${name} is a file, so write ${kind}/${name}` : `; describe CAPTURE lists the ${kind}s`;
+    throw new UsageError(`describe ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}${hint}`);
+  }
+  words.splice(at, joined === undefined ? 2 : 1);
+  return { kind: kind as SubjectKind, name };
+}
+
+function isFile(word: string): boolean {
+  return word === '-' || hasCaptureName(word) || existsSync(word);
+}
+
+function hasCaptureName(word: string): boolean {
+  return CAPTURE_NAME.test(word) || ARCHIVE_NAME.test(word);
+}

@@ -1,0 +1,44 @@
+import { isIP } from 'node:net';
+import { unique } from '../../base/collections.ts';
+import { filterWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
+import { unwrapped } from '../../base/text/no-break.ts';
+import { type SubjectKind, subjectFilter } from '../../contract/subject-kinds.ts';
+import type { FilterOptions } from '../../filters/filter-options.ts';
+import { Misses } from '../../filters/misses.ts';
+import { subjectNamesAnswer } from '../../library/subject-names.ts';
+import { filterOptionsOf } from '../arguments/filter-options.ts';
+import { type AnswerArguments, tablesOf } from '../print/answers.ts';
+import { UsageError } from '../usage-error.ts';
+import { InputError } from './input-error.ts';
+import type { Run } from './run.ts';
+
+/** The filter for a subject that the user named. An IP address stands for the clients on that host. */
+export function filterFor(kind: SubjectKind, name: string): FilterOptions {
+  return kind === 'client' && isIP(name) !== 0 ? { client: name } : subjectFilter(kind, name);
+}
+
+/**
+ * Reads the captures to find the subject of this name, and returns its filter; null if the user interrupted that. Throws an
+ * {@link InputError} if there is none, as for any missing file, and a {@link UsageError} if there are several.
+ */
+export async function findSubject(name: string, parsed: AnswerArguments, run: Run): Promise<FilterOptions | null> {
+  const shown = run.redactor ? 'NAME' : name;
+  if (!run.inputs.canReadAgain)
+    throw new InputError(`${shown} is not a file. With a pipe or an interface, give its kind too, as in describe topic ${shown}`);
+  const answer = subjectNamesAnswer();
+  const record = await run.read(answer);
+  if (run.isInterrupted) return null;
+  const misses = new Misses('names', [name]);
+  const found = [...answer.rows(record)].filter((each) => misses.note(each.name, each.name === name));
+  const filters = unique(found, ({ kind }) => kind).map((kind) => filterFor(kind, name));
+  const [only, other] = filters;
+  if (only === undefined)
+    throw new InputError([`no file, topic, group, client or broker is named ${shown}`, ...(run.redactor ? [] : misses.hints())].join('\n'));
+  if (other === undefined) return only;
+  const cells = (await tablesOf(parsed, run)).cells(record, answer.scope);
+  const commands = filters.map((filter) => {
+    const options = filterWords({ ...filterOptionsOf(parsed), ...filter });
+    return `  ${unwrapped(cells.exactCommand(withOptions(['describe'], run.redactor ? withPlaceholders(options) : options)).text)}`;
+  });
+  throw new UsageError([`${filters.length} subjects are named ${shown}; choose one:`, ...commands].join('\n'));
+}

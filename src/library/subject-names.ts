@@ -1,0 +1,53 @@
+import { Details } from '../analysis/model/details/details.ts';
+import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
+import { chosenSubjects } from '../analysis/queries/describe/subjects.ts';
+import { nodeDetails } from '../analysis/read/details/nodes.ts';
+import { requestDetails } from '../analysis/read/details/requests.ts';
+import { allReaders } from '../analysis/read/index.ts';
+import { Scope } from '../analysis/scope/scope.ts';
+import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
+import type { SubjectKind } from '../contract/subject-kinds.ts';
+import { PacketNames } from '../origin/instants.ts';
+import { type Answer, analysisPass } from './answer.ts';
+
+export interface SubjectName {
+  readonly kind: SubjectKind;
+  readonly name: string;
+}
+
+/** Prepares one pass that lists every name by which `describe` finds a subject. A name may occur several times. */
+export function subjectNamesAnswer(): Answer<SubjectName> {
+  const scope = new Scope(null);
+  const [choice, details] = [new SubjectChoice({}, scope.cluster), new Details(scope.cluster)];
+  const pass = analysisPass(scope, [...allReaders, requestDetails(details, choice, scope), nodeDetails(details, choice, scope)]);
+  const named = (kind: SubjectKind, names: readonly (string | null)[]) => names.flatMap((name) => (name ? { kind, name } : []));
+  return {
+    ...pass,
+    rows(record) {
+      pass.observer.finish(record);
+      const options = { scope, details, showSecrets: false, packets: new PacketNames([]), hasKey: null };
+      const { topics, groups, clients, brokers } = chosenSubjects(
+        new PageFacts(options, { clock: String, explain: () => null, maxRows: 0 }),
+        choice,
+      );
+      return [
+        ...named(
+          'topic',
+          topics.flatMap(({ name, id }) => [name, id]),
+        ),
+        ...named(
+          'group',
+          groups.map(({ id }) => id),
+        ),
+        ...named(
+          'client',
+          clients.flatMap(({ id, host }) => [id, host]),
+        ),
+        ...named(
+          'broker',
+          brokers.flatMap(({ nodeId, servers }) => [nodeId?.toString() ?? null, ...servers.map(({ address }) => address)]),
+        ),
+      ];
+    },
+  };
+}
