@@ -8,6 +8,7 @@ const files = [
   'dist/test/pipeline/capture/{archives,compression,merged-archive}.test.js',
   'dist/test/cli/{api,colours,completion,config-rows,exit-codes,explain,extract}.test.js',
   'dist/test/cli/{filter-notes,filters,first-screen,live,output-file,pager,redact,schema,show,terminal,usage}.test.js',
+  'dist/test/cli/{describe-subject,suggested-pages}.test.js',
   'dist/test/analysis/{,describe/,describe/rows-}recordings.test.js',
   'dist/test/{extract/extract,library/answers,contract/body-schema,redact/redact-batches,pipeline/tcp/tcp-analyzer,pipeline/tcp/long-connections}.test.js',
   'dist/test/dissection/window.test.js',

@@ -85,7 +85,7 @@ function readEndpoint(text: string): Endpoint | null {
 
 function notAnAddress(option: string, asked: string): FilterError {
   if (option === '--client' && /^[a-z][\w.-]*$/i.test(asked))
-    return new FilterError(`--client takes an address: for a client id, use --client-id ${asked}`);
+    return new FilterError(`--client takes an address: did you mean --client-id ${asked}?`);
   return new FilterError(
     `${option} takes an address, a network or a port, as in 10.0.0.2, 10.0.0.0/8, 2001:db8::/32, :9092, 10.0.0.2:9092 or [2001:db8::1]:9092, not ${asked}`,
   );

@@ -35,6 +35,12 @@ const answers: readonly (readonly [words: readonly string[], some: readonly stri
   [['--error', ''], ['TOPIC_AUTHORIZATION_FAILED'], []],
   [['--status', ''], ['complete', 'partial', 'unanswered'], []],
   [['--resource', ''], ['topic:', 'broker:', 'broker-logger:', 'group:'], ['unknown:']],
+  [['describe', ''], ['topic', 'group', 'client', 'broker'], ['summary']],
+  [['describe', 'br'], ['broker'], ['topic']],
+  // The folders captures/ and test/ begin with these letters, and the shell completes files only if there is no candidate.
+  [['describe', 'c'], [], ['client']],
+  [['describe', 't'], [], ['topic']],
+  [['describe', 'topic', ''], [], ['topic']],
   [['completion', ''], ['bash', 'zsh', 'fish'], []],
 ];
 

@@ -107,6 +107,23 @@ linuxTest('where there is no answer, what goes to stderr is shown all the same',
   t.regex((await shownLines('kafka_dissect no-such.pcap')).join('\n'), /no such file/);
 });
 
+for (const command of ['', 'summary', 'describe topic orders', 'show 1', 'trace', 'decode 0000000d0012000000000001000361646d']) {
+  linuxTest(`kafka-dissect ${command} reports a missing file before the pager starts, and again after it`, async (t) => {
+    const capture = command.startsWith('decode') ? '' : 'captures/incident-max-message-bytes.pcap.gz';
+    const lines = await shownLines(`stty rows 5; kafka_dissect ${command} ${capture} no-such.pcap; echo $?`);
+    const kinds = lines.flatMap((line) => (line.startsWith(PAGED) ? 'output' : /no-such\.pcap.*no such file/.test(line) ? 'error' : []));
+    t.regex(kinds.join(' '), /^error (output )+error$/);
+    t.is(lines.at(-1), '1');
+    t.false(lines.some((line) => line.startsWith(PAGED) && line.includes('no-such.pcap')));
+  });
+}
+
+linuxTest('a missing file is reported once, before output that needs no pager', async (t) => {
+  const lines = await shownLines(`kafka_dissect -f line ${CAPTURE} no-such.pcap`);
+  t.regex(lines[0] ?? '', /no such file/);
+  t.is(lines.filter((line) => line.includes('no-such.pcap')).length, 1);
+});
+
 (whyMissing('less') === null ? linuxTest : test.skip)('less shows arrows where no locale is set', async (t) => {
   const environment = { PAGER: 'less +d +q', NO_COLOR: '1', LANG: '', LC_ALL: '', LC_CTYPE: '' };
   t.regex(await onTerminal(`kafka_dissect -q ${CAPTURE}`, environment), / → /);

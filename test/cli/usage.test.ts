@@ -21,6 +21,13 @@ const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["tcpdump's filter behind captures", ['x.pcap', 'port', '9092'], /port 9092 is not a file: write --filter 'port 9092' with --interface/],
   ["an option of Kafka's tools", ['--config', 'retention.ms', 'x.pcap'], /there is no option --config: use --key NAME/],
   ['an option of tshark', ['-Y', 'kafka', 'x.pcap'], /there is no option -Y: --resource/],
+  ['--broker after describe', ['describe', '--broker', '1', 'x.pcap'], /describe has no option --broker: use describe broker 1\n/],
+  ['--broker after summary', ['summary', '--broker', '1', 'x.pcap'], /use --resource broker:ID or --server ADDRESS/],
+  ['a client id as an address', ['describe', '--client', 'billing', 'x.pcap'], /did you mean --client-id billing\?/],
+  ['a kind without a name', ['describe', 'topic', 'x.pcap'], /describe topic needs a name; describe CAPTURE lists the topics/],
+  ['a kind before a folder', ['describe', 'group', 'src', 'x.pcap'], /src is a file, so write group\/src/],
+  ['a subject in words and in an option', ['describe', 'topic', 'a', '--group', 'b', 'x.pcap'], /describe takes one subject/],
+  ['a subject without a capture', ['describe', 'topic', 'a'], /no capture given/],
   ['a value for a flag', ['--strict=maybe', 'x.pcap'], /--strict stands alone, or takes true or false, not maybe/],
   ['two keys', ['--redact=a', '--redact=b', 'x.pcap'], /--redact is given twice: leave one out/],
   [
@@ -54,6 +61,18 @@ for (const [title, words, message] of errors) {
     t.true(stderr.startsWith('kafka-dissect: '), stderr);
     t.true(stderr.endsWith('Try kafka-dissect -h\n'), stderr);
     t.notRegex(stderr, /\n\s+at /);
+  });
+}
+
+for (const { name, options } of COMMANDS) {
+  test(`the advice of kafka-dissect ${name} names only its own options`, async (t) => {
+    const mistakes = ['-A', '-T', '-X', '-Y', '-v', '--broker', '--config', '--host', '--port'].map((option) => [option]);
+    for (const words of [...mistakes, ['bash', 'port', '9092']]) {
+      const { stderr } = await runCli([name, ...words].filter(Boolean));
+      const advice = stderr.replace(/^.*?(no option \S+|not a file)/, '');
+      for (const [, option = ''] of advice.matchAll(/--([a-z-]+)/g)) t.true(option in options, stderr);
+      t.true('trees' in options || !advice.includes('-V'), stderr);
+    }
   });
 }
 

@@ -1,4 +1,4 @@
-import { argumentsOf, withCommand } from '../../base/text/filter-words.ts';
+import { argumentsOf, withCommand, withSuggestedPage } from '../../base/text/filter-words.ts';
 import { messageText, withMessages } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
@@ -12,6 +12,7 @@ import { derived } from '../model/cluster.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
+import { suggestedPage } from '../scope/suggested-page.ts';
 import { suggestion } from '../scope/suggestion.ts';
 
 export interface Found {
@@ -60,6 +61,7 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
         id: ids.get(linked) as string,
         causedBy: cause && (ids.get(cause) as string),
       };
+      withSuggestedPage(row, suggestedPage(finding, scope));
       return { linked, wording, row: withCommand(withMessages(row, { ...wording }), command) };
     });
 }

@@ -84,3 +84,21 @@ export function withCommand<Row extends object>(row: Row, command: Command | nul
 export function commandOf(row: object): Command | null {
   return (row as { [COMMAND]?: Command | null })[COMMAND] ?? null;
 }
+
+/** The page of `describe` that a finding leads to. */
+export interface SuggestedPage {
+  readonly command: Command;
+  /** The page shows what the finding's `see` shows. */
+  readonly hasEvidence: boolean;
+}
+
+const PAGE = Symbol('page');
+
+/** Attaches a page to a finding's row, for the terminal. A redacted copy of the row has none, since a pseudonym would match nothing. */
+export function withSuggestedPage<Row extends object>(row: Row, page: SuggestedPage | null): Row {
+  return Object.defineProperty(row, PAGE, { value: page });
+}
+
+export function suggestedPageOf(row: object): SuggestedPage | null {
+  return (row as { [PAGE]?: SuggestedPage | null })[PAGE] ?? null;
+}

@@ -37,9 +37,11 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
       }
       if (!isEmpty || !answer.subject) return;
       const hasPage = answer.pages(record, { clock: String, explain: () => null, maxRows: 0 }).length > 0;
-      const advice = `Use -f table${parsed.rows ? ' without --rows' : ''}.`;
-      const onlyOnPage = `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}: its facts are only on its page. ${advice}`;
-      run.note(hasPage ? [onlyOnPage] : nothingMatches(answer.subject, record, run));
+      const onlyOnPage = [
+        `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
+        `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,
+      ];
+      run.note(hasPage ? onlyOnPage : nothingMatches(answer.subject, record, run));
     }
     await printAnswer(run, parsed, { ...answer, rows }, () => '');
   });

@@ -24,12 +24,14 @@ export function filterFor(kind: SubjectKind, name: string): FilterOptions {
 export async function findSubject(name: string, parsed: AnswerArguments, run: Run): Promise<FilterOptions | null> {
   const shown = run.redactor ? 'NAME' : name;
   if (!run.inputs.canReadAgain)
-    throw new InputError(`${shown} is not a file. With a pipe or an interface, give its kind too, as in describe topic ${shown}`);
+    throw new InputError(`${shown} is not a file\nA pipe or an interface is read once, so give the kind too: describe topic ${shown}`);
   const answer = subjectNamesAnswer();
   const record = await run.read(answer);
   if (run.isInterrupted) return null;
+  const all = [...answer.rows(record)];
+  const found = all.filter((each) => each.name === name);
   const misses = new Misses('names', [name]);
-  const found = [...answer.rows(record)].filter((each) => misses.note(each.name, each.name === name));
+  for (const each of all) if (each.kind !== 'broker' && isIP(each.name) === 0) misses.note(each.name, false);
   const filters = unique(found, ({ kind }) => kind).map((kind) => filterFor(kind, name));
   const [only, other] = filters;
   if (only === undefined)

@@ -1,0 +1,91 @@
+import { readdirSync } from 'node:fs';
+import test from 'ava';
+import { unwrapped } from '../../src/base/text/no-break.ts';
+import { captureOf, describe } from '../analysis/lab.ts';
+import { linuxTest } from '../helpers/linux.ts';
+import { runCli, runInProcess, runScript } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+
+const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
+const FINDINGS = 'test/data/findings';
+const STUCK = 'test/data/cluster/poison-record.pcap.gz';
+const WIDE = { columns: 2000, rows: 50 };
+
+async function shown(words: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runInProcess([...words, '--no-color'], WIDE);
+  if (code !== 0) throw new Error(`${words.join(' ')}: ${stderr}`);
+  return unwrapped(stdout.toString());
+}
+
+/** The findings on a terminal, each with its labelled commands. */
+async function findings(...words: readonly string[]) {
+  const blocks = (await shown(['summary', '--rows', 'finding', ...words])).split(/^ +[✖•└] {2}/m).slice(1);
+  return blocks.map((block) => {
+    const [title = '', when = ''] = block.split('\n');
+    const commands = Array.from(block.matchAll(/^ +(Details|Evidence): kafka-dissect (.*)/gm), ([, label, text]) => `${label}: ${text}`);
+    return { title, code: when.split(' ').at(-1), commands };
+  });
+}
+
+/** Pastes each suggested page into a shell, and returns the titles of the findings that their pages don't list. */
+async function missingFromPages(file: string): Promise<{ readonly pages: number; readonly missing: string[] }> {
+  const [pages, missing] = [new Map<string, string>(), [] as string[]];
+  for (const { title, code, commands } of await findings(file)) {
+    const command = /^Details: (describe .*)/.exec(commands[0] ?? '')?.[1];
+    if (command === undefined) continue;
+    if (!pages.has(command)) {
+      const words = (await runScript(`printf '%s\\0' ${command}`)).stdout.split('\0').slice(0, -1);
+      pages.set(command, await shown([...words, '--full']));
+    }
+    const page = pages.get(command) ?? '';
+    // A page has the notice of a change among its changes.
+    if (!page.includes(code === 'config-changed' ? '\nChanges' : title)) missing.push(`${command}: ${title}`);
+  }
+  return { pages: pages.size, missing };
+}
+
+const cases: readonly (readonly [file: string, code: string, options: readonly string[], commands: RegExp])[] = [
+  [STUCK, 'consumer-stuck', [], /^Details: describe --group \S+ \S+\nEvidence: -f line --api Fetch /],
+  [STUCK, 'consumer-stuck', ['--redact=k'], /^Details: -f line --api Fetch --full [^\n]*--redact \S+$/],
+  [INCIDENT, 'change-broke-requests', [], /^Details: describe --topic invoices \S+$/],
+  [INCIDENT, 'change-broke-requests', ['--until', '+25s'], /^Details: describe --topic invoices --until \+25s \S+$/],
+  [INCIDENT, 'change-broke-requests', ['--until', '+10s'], /^Details: describe --topic invoices \S+$/],
+  [INCIDENT, 'change-broke-requests', ['--client-id', 'billing'], /^Details: describe --topic invoices \S+$/],
+  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', [], /^Details: describe --resource broker:3 \S+\nEvidence: trace /],
+  ['test/data/cluster/broker-killed.pcap.gz', 'leader-changed', [], /^Details: -f line [^\n]*$/],
+  [`${FINDINGS}/librdkafka-spins.pcap.gz`, 'fetch-busy-loop', [], /^Details: describe --client-id rdkafka \S+\nEvidence: -f line /],
+  [`${FINDINGS}/commits-one-too-low.pcap.gz`, 'commit-too-low', [], /^Details: describe --group refunding \S+$/],
+  [`${FINDINGS}/buffer-fetch-at-client.pcap.gz`, 'window-limited', [], /^Details: describe --resource broker:1 \S+\nEvidence: trace /],
+];
+for (const [file, code, options, commands] of cases) {
+  test.serial(`the commands under ${[code, ...options].join(' ')}`, async (t) => {
+    const found = (await findings(...options, file)).find((each) => each.code === code);
+    t.regex(found?.commands.join('\n') ?? '', commands);
+  });
+}
+
+test.serial('NDJSON keeps the command for the evidence, and has no page', async (t) => {
+  const { stdout } = await runCli(['summary', '--rows', 'finding', STUCK]);
+  t.regex(stdout, /"see":\["-f","line","--api","Fetch"/);
+  t.notRegex(stdout, /"describe"/);
+});
+
+for (const folder of [FINDINGS, 'test/data/cluster']) {
+  linuxTest(`each page that is suggested for ${folder} lists its finding`, async (t) => {
+    let total = 0;
+    for (const name of readdirSync(folder).filter((each) => each.endsWith('.gz'))) {
+      const { pages, missing } = await missingFromPages(`${folder}/${name}`);
+      t.deepEqual(missing, []);
+      total += pages;
+    }
+    t.true(total >= 5);
+  });
+}
+
+for (const clientId of ["it's $(a) `b`;", '-a', 'CN=a,OU=b', 'a*', '/srv/a', 'a ', '10.0.0.1']) {
+  linuxTest(`the page of client ${JSON.stringify(clientId)} can be pasted`, async (t) => {
+    const script = Array.from({ length: 400 }, (_, at) => ({ ...describe(at / 10, 'topic:orders', []), clientId }));
+    const file = scratchFile(t, 'my capture.pcap', captureOf({ script }));
+    t.deepEqual(await missingFromPages(file), { pages: 1, missing: [] });
+  });
+}
