@@ -8,7 +8,7 @@ import { runCli, runScript } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
-const GROUPS = 'test/data/cluster/slow-consumer.pcap.gz';
+const GROUPS = 'test/data/released/captures/cluster/stuck-consumer.pcap.gz';
 const CONFIGS = [{ key: 'retention.ms', value: '1' }];
 
 const forms: readonly (readonly [words: string, options: string, file?: string])[] = [
@@ -47,7 +47,7 @@ test('a kind and a name may follow the capture, or go with a pipe', async (t) =>
   const { stdout } = await runCli(['describe', '--topic', 'invoices', INCIDENT]);
   t.is((await runCli(['describe', INCIDENT, 'topic', 'invoices'])).stdout, stdout);
   const input = readFileSync(INCIDENT);
-  t.regex((await runCli(['describe', '-f', 'table', 'topic', 'invoices'], { input })).stdout, /^Topic "invoices"/);
+  t.regex((await runCli(['describe', '-f', 'table', 'topic', 'invoices', '-'], { input })).stdout, /^Topic "invoices"/);
   const alone = await runCli(['describe', 'invoices', '-'], { input });
   t.like(alone, { code: 1, stdout: '' });
   t.regex(alone.stderr, /give the kind too: describe topic invoices/);
@@ -139,6 +139,6 @@ test('in a pipe, a subject without rows is sent to its page', async (t) => {
     const { code, stdout, stderr } = await runCli(['describe', ...words, capture]);
     t.deepEqual([code, stdout], [0, '']);
     t.regex(stderr, note);
-    t.is(stderr.includes('Nothing matches'), words.includes('7' as never));
+    t.is(stderr.includes('Nothing matches'), note.source.startsWith('Nothing'));
   }
 });

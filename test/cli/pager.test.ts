@@ -119,7 +119,7 @@ for (const command of ['', 'summary', 'describe topic orders', 'show 1', 'trace'
 }
 
 linuxTest('a missing file is reported once, before output that needs no pager', async (t) => {
-  const lines = await shownLines(`kafka_dissect -f line ${CAPTURE} no-such.pcap`);
+  const lines = await shownLines(`kafka_dissect -f line --topic t-001 ${CAPTURE} no-such.pcap`);
   t.regex(lines[0] ?? '', /no such file/);
   t.is(lines.filter((line) => line.includes('no-such.pcap')).length, 1);
 });

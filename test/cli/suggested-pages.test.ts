@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
 import { unwrapped } from '../../src/base/text/no-break.ts';
-import { captureOf, describe } from '../analysis/lab.ts';
+import { captureOf, describe, metadata } from '../analysis/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runCli, runInProcess, runScript } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -51,14 +51,17 @@ const cases: readonly (readonly [file: string, code: string, options: readonly s
   [INCIDENT, 'change-broke-requests', ['--until', '+25s'], /^Details: describe --topic invoices --until \+25s \S+$/],
   [INCIDENT, 'change-broke-requests', ['--until', '+10s'], /^Details: describe --topic invoices \S+$/],
   [INCIDENT, 'change-broke-requests', ['--client-id', 'billing'], /^Details: describe --topic invoices \S+$/],
-  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', [], /^Details: describe --resource broker:3 \S+\nEvidence: trace /],
-  ['test/data/cluster/broker-killed.pcap.gz', 'leader-changed', [], /^Details: -f line [^\n]*$/],
+  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', [], /^Details: describe --resource broker:1 \S+\nEvidence: trace /],
+  ['test/data/cluster/acl-deleted.pcap.gz', 'change-broke-requests', [], /^Details: describe --topic claims \S+\nEvidence: -f line /],
+  // Only an ACL names the topic.
+  ['test/data/cluster/acl-deleted.pcap.gz', 'cluster-changed', [], /^Details: -f line [^\n]*$/],
+  [`${FINDINGS}/brokers-advertise-one-address.pcap.gz`, 'address-shared', [], /^Details: -f line [^\n]*$/],
   [`${FINDINGS}/librdkafka-spins.pcap.gz`, 'fetch-busy-loop', [], /^Details: describe --client-id rdkafka \S+\nEvidence: -f line /],
   [`${FINDINGS}/commits-one-too-low.pcap.gz`, 'commit-too-low', [], /^Details: describe --group refunding \S+$/],
   [`${FINDINGS}/buffer-fetch-at-client.pcap.gz`, 'window-limited', [], /^Details: describe --resource broker:1 \S+\nEvidence: trace /],
 ];
 for (const [file, code, options, commands] of cases) {
-  test.serial(`the commands under ${[code, ...options].join(' ')}`, async (t) => {
+  test.serial(`the commands under ${code} in ${[file, ...options].join(' ')}`, async (t) => {
     const found = (await findings(...options, file)).find((each) => each.code === code);
     t.regex(found?.commands.join('\n') ?? '', commands);
   });
@@ -89,3 +92,16 @@ for (const clientId of ["it's $(a) `b`;", '-a', 'CN=a,OU=b', 'a*', '/srv/a', 'a 
     t.deepEqual(await missingFromPages(file), { pages: 1, missing: [] });
   });
 }
+
+linuxTest('the page of a topic that two clusters have can be pasted', async (t) => {
+  const cluster = (host: string, id: string) => ({
+    server: `${host}:9092`,
+    script: [
+      metadata(0, [[1, host, 9092]], id),
+      describe(1, 'topic:orders', [{ key: 'retention.ms', value: '604800000', source: 1 }]),
+      describe(9, 'topic:orders', [{ key: 'retention.ms', value: id === 'a' ? '604800000' : '1000', source: 1 }]),
+    ],
+  });
+  const file = scratchFile(t, 'a.pcap', captureOf(cluster('10.0.0.1', 'a'), cluster('10.0.1.1', 'b')));
+  t.deepEqual(await missingFromPages(file), { pages: 1, missing: [] });
+});

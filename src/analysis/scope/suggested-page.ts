@@ -1,12 +1,26 @@
 import { filterWords, type SuggestedPage } from '../../base/text/filter-words.ts';
 import { SUBJECT_KINDS, type SubjectKind, subjectFilter } from '../../contract/subject-kinds.ts';
+import { failuresOf } from '../entities/failures.ts';
+import { memberships } from '../entities/memberships.ts';
+import { operationsOf } from '../entities/operations.ts';
+import { flowsOf } from '../entities/topics.ts';
 import type { Finding } from '../findings/rule.ts';
+import { derived } from '../model/cluster.ts';
 import type { Scope } from './scope.ts';
+
+/** An ACL may name a prefix, or a topic or group that doesn't exist. Those have no page. */
+const unusedAclTargets = derived((cluster): ReadonlySet<unknown> => {
+  const targets = new Set<unknown>(operationsOf(cluster).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
+  if (targets.size === 0) return targets;
+  const failed = failuresOf(cluster).flatMap(({ topic, group }) => [topic, group]);
+  for (const used of [...flowsOf(cluster).map(({ topic }) => topic), ...memberships(cluster).keys(), ...failed]) targets.delete(used);
+  return targets;
+});
 
 /** The page of `describe` for a finding's subject; null if it has no single subject. */
 export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | null {
   const { evidence, first, last } = finding;
-  const subject = subjectOf(finding);
+  const subject = subjectOf(finding, unusedAclTargets(scope.cluster));
   if (subject === null) return null;
   // A page takes no other filter than a time window, which is kept if the whole finding lies within it.
   const { since, until, localTime } = scope.filter?.options ?? {};
@@ -17,10 +31,11 @@ export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | n
 }
 
 /** The first topic, group, client or broker in the title that is the only one of its kind in the finding. */
-function subjectOf({ title, about: { topics = [], groups = [], clients = [], brokers = [] } }: Finding): [SubjectKind, string] | null {
+function subjectOf({ title, about }: Finding, withoutPage: ReadonlySet<unknown>): [SubjectKind, string] | null {
+  const { topics = [], groups = [], clients = [], brokers = [] } = about;
   const names = {
-    topic: topics.map(({ name }) => name),
-    group: groups.map(({ id }) => id),
+    topic: topics.map((topic) => (withoutPage.has(topic) ? null : topic.name)),
+    group: groups.map((group) => (withoutPage.has(group) ? null : group.id)),
     client: clients.map(({ id }) => id),
     broker: brokers.map(({ nodeId }) => String(nodeId)),
   };
