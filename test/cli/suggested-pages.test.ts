@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
 import { unwrapped } from '../../src/base/text/no-break.ts';
-import { captureOf, describe, metadata } from '../analysis/lab.ts';
+import { alter, captureOf, describe, metadata } from '../analysis/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runCli, runInProcess, runScript } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -99,7 +99,7 @@ linuxTest('the page of a topic that two clusters have can be pasted', async (t) 
     script: [
       metadata(0, [[1, host, 9092]], id),
       describe(1, 'topic:orders', [{ key: 'retention.ms', value: '604800000', source: 1 }]),
-      describe(9, 'topic:orders', [{ key: 'retention.ms', value: id === 'a' ? '604800000' : '1000', source: 1 }]),
+      ...(id === 'b' ? [alter(9, 'topic:orders', [['retention.ms', 0, '1000']])] : []),
     ],
   });
   const file = scratchFile(t, 'a.pcap', captureOf(cluster('10.0.0.1', 'a'), cluster('10.0.1.1', 'b')));
