@@ -95,6 +95,7 @@ for (const clientId of ["it's $(a) `b`;", '-a', 'CN=a,OU=b', 'a*', '/srv/a', 'a 
 
 linuxTest('the page of a topic that two clusters have can be pasted', async (t) => {
   const cluster = (host: string, id: string) => ({
+    client: `10.0.0.9:${id === 'a' ? 40000 : 40001}`,
     server: `${host}:9092`,
     script: [
       metadata(0, [[1, host, 9092]], id),
