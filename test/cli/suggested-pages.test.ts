@@ -104,5 +104,6 @@ linuxTest('the page of a topic that two clusters have can be pasted', async (t) 
     ],
   });
   const file = scratchFile(t, 'a.pcap', captureOf(cluster('10.0.0.1', 'a'), cluster('10.0.1.1', 'b')));
-  t.deepEqual(await missingFromPages(file), { pages: 1, missing: [] });
+  // The second page is that of the client, which used both clusters.
+  t.deepEqual(await missingFromPages(file), { pages: 2, missing: [] });
 });
