@@ -1,15 +1,24 @@
 import type { PartitionStateMembers } from '../../contract/partition-state.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type Broker, brokerAt, brokerWithId } from '../entities/brokers.ts';
+import type { LeaderState } from '../entities/leaders.ts';
 import { historiesOf, knownPartitions, leaderSignsOf } from '../entities/replicas.ts';
 import type { Partition } from '../entities/topics.ts';
 import type { ListedState, PartitionState } from '../model/topics.ts';
 import type { Scope } from '../scope/scope.ts';
 
+interface Leadership {
+  readonly partition: Partition;
+  readonly listed: ListedState | undefined;
+  readonly leading: LeaderState | undefined;
+}
+
 /** The leaders and ISRs of partitions at the end of a time window, for the rows of `traffic` and the pages of `describe`. */
 export class LeaderQuery {
   readonly #scope: Scope;
   #partitions: readonly Partition[] | null = null;
+  /** Callers ask several questions about one partition in a row. */
+  #latest: Leadership | null = null;
 
   constructor(scope: Scope) {
     this.#scope = scope;
@@ -52,10 +61,12 @@ export class LeaderQuery {
     return other === undefined ? broker : null;
   }
 
-  #at(partition: Partition) {
+  #at(partition: Partition): Leadership {
+    if (this.#latest?.partition === partition) return this.#latest;
     const histories = historiesOf(this.#scope.cluster, partition);
     const hasBegun = ({ since }: PartitionState) => this.#scope.overlaps(since, null);
     const { states = [], leaders = [] } = histories.findLast((each) => each.leaders.some(hasBegun)) ?? histories[0] ?? {};
-    return { listed: states.findLast(hasBegun) ?? states[0], leading: leaders.findLast(hasBegun) ?? leaders[0] };
+    this.#latest = { partition, listed: states.findLast(hasBegun) ?? states[0], leading: leaders.findLast(hasBegun) ?? leaders[0] };
+    return this.#latest;
   }
 }

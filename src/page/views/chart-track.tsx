@@ -52,7 +52,7 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
   describes: { title: 'DescribeConfigs', unit: 'requests', legend: 'total', about: 'Requests by client id' },
 };
 
-/** A chart, and a legend with the values for `span`. Clicking a legend entry isolates that series. */
+/** A chart, and a legend with the values for `span`. Clicking a legend entry beside its link isolates that series. */
 export function ChartTrack({ chart, span, pointed }: HoverState & { readonly chart: Chart; readonly span: TimeSpan }) {
   const { axis, zoomed, view, browser, emphasis } = usePage();
   const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];
@@ -82,11 +82,11 @@ export function ChartTrack({ chart, span, pointed }: HoverState & { readonly cha
               <button
                 type="button"
                 aria-pressed={isAlone}
+                aria-label={`Show only ${series.name}`}
                 title={isAlone ? 'Show all series' : 'Show only this series'}
                 onClick={() => browser?.setView({ [chart.kind]: isAlone ? '' : series.name })}
-              >
-                <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
-              </button>
+              />
+              <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
             </li>
           );
         })}

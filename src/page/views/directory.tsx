@@ -1,5 +1,6 @@
 import { indexed } from '../../base/collections.ts';
 import { countText } from '../../base/text/quantities.ts';
+import type { SubjectPage } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 import { matcher } from '../format.ts';
 import { Name, Search } from './controls.tsx';
@@ -7,6 +8,8 @@ import { Name, Search } from './controls.tsx';
 const HEADINGS = { broker: 'Brokers', topic: 'Topics', group: 'Groups', client: 'Clients', host: 'Hosts' };
 /** The search finds the other names of a kind. */
 const SHOWN_NAMES = 20;
+
+const byName = (one: SubjectPage, other: SubjectPage) => one.name.localeCompare(other.name, 'en', { numeric: true });
 
 /** The names that lead to pages, the most important first, with what is unusual about a client. */
 export function Directory() {
@@ -18,8 +21,8 @@ export function Directory() {
   return (
     <section id="directory">
       <div class="bar">
-        <h2>Everything about one name</h2>
-        <Search name="names" label="Search brokers, topics, groups and clients" />
+        <h2>Brokers, topics, groups and clients</h2>
+        <Search name="names" label="Search names" />
       </div>
       <dl>
         {Object.entries(HEADINGS).map(([kind, heading]) => {
@@ -29,7 +32,7 @@ export function Directory() {
               <div key={kind}>
                 <dt>{heading}</dt>
                 <dd>
-                  {pages.slice(0, SHOWN_NAMES).map(({ name, subjects: [subject] }) => (
+                  {(kind === 'broker' ? pages.toSorted(byName) : pages).slice(0, SHOWN_NAMES).map(({ name, subjects: [subject] }) => (
                     <span key={subject}>
                       <Name name={name} subject={subject} />
                       {clients.get(subject)?.[0].traits && <span class="notable"> ({clients.get(subject)?.[0].traits})</span>}

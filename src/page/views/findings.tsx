@@ -78,6 +78,7 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
   const chain = withSymptoms(finding, report.findings);
   const isChosen = view.finding === id;
   const isOpen = browser === null || isOpened || chain.some((each) => each.id === view.finding);
+  const isLinked = (subject: string) => text.some((part) => typeof part !== 'string' && part[1] === subject);
   const command = commandOf(report, see);
   const time = isChosen && highlight.span ? axis.format(axis.covering(highlight.span)) : '';
   return (
@@ -96,7 +97,7 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
       <p class="facts">
         {span && <span>{spanText(span)}</span>}
         {chain.length > 1 && <span>{many(chain.length - 1, 'symptom')}</span>}
-        {browser && <PageLinks subjects={subjects} />}
+        {browser && <PageLinks subjects={subjects.filter((subject) => !isLinked(subject))} />}
         <EvidenceLink at={at} />
         {time !== '' && <a href={fragmentOf({ ...view, time })}>Zoom to this time</a>}
       </p>

@@ -30,6 +30,11 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
   const pages = useMemo(() => pagesByKey(report), [report]);
   return (
     <PageContext.Provider value={{ report, view, browser, pages, axis, selection, zoomed, highlight, emphasis }}>
+      {report.caveats.map((caveat) => (
+        <p key={caveat} class="banner">
+          {caveat}
+        </p>
+      ))}
       {view.page === '' ? <Sections /> : <Subject />}
     </PageContext.Provider>
   );
@@ -42,11 +47,6 @@ function Sections() {
   const directory = report.pages.length > 0 && <Directory />;
   return (
     <>
-      {report.caveats.map((caveat) => (
-        <p key={caveat} class="banner">
-          {caveat}
-        </p>
-      ))}
       <Header />
       <Findings />
       {!hasFindings && directory}

@@ -62,6 +62,7 @@ function Content({ title, introduction, caveats = [], sections, related, see }: 
       <Title text={title} />
       <Paragraphs texts={introduction} style="soft" />
       {report.edges.length > 0 && <p class="soft">{`${day(axis.start)}, ${spanText(axis)} UTC`}</p>}
+      {report.isFiltered && <p class="soft">This page counts all exchanges of that time. The report's other filters don't apply to it.</p>}
       <Paragraphs texts={caveats} style="notable" />
       {sections.map((section) =>
         section === absent[0] ? (

@@ -1,4 +1,4 @@
-import { countWhile, interned } from '../../../base/collections.ts';
+import { countWhile } from '../../../base/collections.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_DETAILS } from '../../../limits.ts';
 import { isAfter } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
@@ -61,6 +61,7 @@ export class Follower {
       this.#forgottenOffset = -1;
     }
     this.#forget(this.#fetches.push({ offset, at }) - (this.#hasProducer ? MAX_UNMATCHED : SPARE_FETCHES));
+    if (this.#batches.length === 0) return;
     for (const batch of this.#batches) if (batch.offset <= offset) this.#confirmed(batch, at);
     this.#batches = this.#batches.filter((batch) => batch.offset > offset);
   }
@@ -86,7 +87,7 @@ export class Follower {
   }
 
   #forget(count: number): void {
-    this.#forgottenOffset = this.#fetches.splice(0, count).at(-1)?.offset ?? this.#forgottenOffset;
+    for (let left = count; left > 0; left--) this.#forgottenOffset = this.#fetches.shift()?.offset ?? this.#forgottenOffset;
   }
 }
 
@@ -103,7 +104,8 @@ export class LeaderLog {
   }
 
   follower(nodeId: number, origin: Origin): Follower | undefined {
-    return this.followers.size < MAX_FOLLOWERS ? interned(this.followers, nodeId, () => new Follower(origin)) : this.followers.get(nodeId);
+    if (!this.followers.has(nodeId) && this.followers.size < MAX_FOLLOWERS) this.followers.set(nodeId, new Follower(origin));
+    return this.followers.get(nodeId);
   }
 
   /** A response showed that the log reaches at least this offset. */

@@ -5,7 +5,7 @@ const KEPT_PERIODS = 1024;
 
 interface Period {
   readonly from: number;
-  readonly to: number;
+  to: number;
 }
 
 /** The time during which at least one of some requests waited for its response. */
@@ -20,6 +20,13 @@ export class WaitingTime {
     const periods = this.#periods;
     const since = Math.max(sent, this.#forgottenUntil);
     if (!(answered > since)) return;
+    // Nearly all responses arrive in order, and then only the last period can overlap.
+    const last = periods.at(-1);
+    if (last !== undefined && since >= last.from && since <= last.to) {
+      this.seconds += Math.max(0, answered - last.to);
+      last.to = Math.max(last.to, answered);
+      return;
+    }
     const start = periods.findLastIndex(({ to }) => to < since) + 1;
     const overlapping = periods.slice(start, periods.findLastIndex(({ from }) => from <= answered) + 1);
     const merged = { from: Math.min(since, overlapping[0]?.from ?? since), to: Math.max(answered, overlapping.at(-1)?.to ?? answered) };

@@ -1,3 +1,4 @@
+import { interned } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, type Span, spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
@@ -8,23 +9,30 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Unanswered } from '../../model/connections.ts';
 import type { Event } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
-import { concerning, type Subjects } from './subjects.ts';
+import type { Subjects } from './subjects.ts';
 
 /** A request that has waited this much longer than it allowed is overdue. */
 const OVERDUE_MILLIS = 5000;
 
+const allowedMillis = ({ allowedWait }: Unanswered) => (Number.isFinite(allowedWait.allowedMillis) ? allowedWait.allowedMillis : 0);
+
+/** For all pages of a report, since a capture can end with very many requests in flight. */
+const overdueByFacts = new WeakMap<PageFacts, readonly Unanswered[]>();
+
+function allOverdue(facts: PageFacts): readonly Unanswered[] {
+  const { cluster, end } = facts;
+  const isOverdue = (each: Unanswered) =>
+    each.reason === 'capture-ended' && elapsed(each.origin.first, end) >= allowedMillis(each) + OVERDUE_MILLIS;
+  return interned(overdueByFacts, facts, () => cluster.connections.unanswered.all().filter(isOverdue));
+}
+
 /** Requests that were still waiting at the end, and those whose response came out of order. */
 export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
   const { cluster, end } = facts;
-  const isConcerned = concerning(subjects);
+  const own = new Set<unknown>([...subjects.clients, ...subjects.brokers.flatMap(({ servers }) => servers)]);
   const isAbout = ({ origin: { client, server, first } }: { readonly origin: Origin }) =>
-    facts.scope.overlaps(first) && isConcerned({ clients: [client], brokers: [brokerAt(cluster, server)] });
-  const allowedMillis = ({ allowedWait }: Unanswered) => (Number.isFinite(allowedWait.allowedMillis) ? allowedWait.allowedMillis : 0);
-  const overdue = cluster.connections.unanswered
-    .all()
-    .filter(
-      (each) => each.reason === 'capture-ended' && elapsed(each.origin.first, end) >= allowedMillis(each) + OVERDUE_MILLIS && isAbout(each),
-    );
+    (own.has(client) || own.has(server)) && facts.scope.overlaps(first);
+  const overdue = allOverdue(facts).filter(isAbout);
   const [ahead] = overdue.flatMap(({ behind }) => (behind && allowedMillis(behind) > 0 ? behind : []));
   return [
     ...requestEvents(cluster, overdue, (requests, { first }) => [

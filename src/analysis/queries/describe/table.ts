@@ -140,7 +140,7 @@ export function offset(value: number | null | undefined): Message | null {
 
 /** `2,1,3`, as Kafka's tools print replicas. */
 export function nodeIds(ids: readonly number[] | null): Message | null {
-  return ids?.length ? plain(ids.join()) : null;
+  return ids?.length ? say.joined(',', ...ids.map(say.node)) : null;
 }
 
 /** `0 to 3, 7` */

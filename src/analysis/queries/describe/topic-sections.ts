@@ -101,7 +101,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
       { heading: 'partition', of: ({ indexes }) => numberRanges(indexes) },
       {
         heading: 'leader',
-        of: ({ leader }) => quantityText(facts, leader, (nodeId) => message`${nodeId < 0 ? 'none' : nodeId}`),
+        of: ({ leader }) => quantityText(facts, leader, (nodeId) => (nodeId < 0 ? plain('none') : say.node(nodeId))),
         isExpected: true,
       },
       { heading: 'replicas', of: ({ replicas }) => nodeIds(replicas) },

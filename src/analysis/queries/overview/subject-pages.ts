@@ -1,4 +1,5 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { filterWords, withOptions } from '../../../base/text/filter-words.ts';
 import type { Description } from '../../../contract/description.ts';
 import type { Message } from '../../../contract/message.ts';
 import type { Overview, PageContent, SubjectKey, SubjectPage } from '../../../contract/overview.ts';
@@ -12,7 +13,7 @@ import { pageOf } from '../describe/pages.ts';
 import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';
 import type { Label, Labels } from './labels.ts';
 
-/** A page searches all flows, requests and connections, so its cost grows with them. This many of them take about half a second. */
+/** Each page searches all flows, partitions and connections. So that the time doesn't grow with their square, large captures get fewer pages. */
 const SEARCHED_ITEMS = 2_000_000;
 const MIN_PAGES = 20;
 const MAX_RELATED = 12;
@@ -48,14 +49,15 @@ export function subjectPages(facts: PageFacts, labels: Labels, overview: Overvie
   const byOptions = indexed(ranked, ({ candidate }) => candidate.options.join(' '));
   const relatedTo = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
   const caveats = unseenCaveats(facts);
-  const items = sumOf([facts.flows, facts.usages, facts.connections, facts.offsets, facts.failures], ({ length }) => length);
+  const items = sumOf([facts.flows, facts.usages, facts.connections, facts.offsets, facts.leaders.partitions()], ({ length }) => length);
   const maxPages = Math.max(MIN_PAGES, SEARCHED_ITEMS / items);
+  const window = filterWords(facts.scope.filter?.options ?? {});
   let room = MAX_PAGE_SUBJECT_TEXT;
   return ranked.map(({ candidate: { label, options, subjects }, keys }, index) => {
     const page = index < maxPages && room > 0 ? pageOf(facts, { ...NO_SUBJECTS, ...subjects }) : null;
     const content = page && contentOf({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] }, labels, relatedTo);
     room -= JSON.stringify(content).length;
-    return { name: label.name, subjects: keys, see: ['describe', ...options], content: room >= 0 ? content : null };
+    return { name: label.name, subjects: keys, see: withOptions(['describe', ...options], window), content: room >= 0 ? content : null };
   });
 }
 
