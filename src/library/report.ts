@@ -55,7 +55,7 @@ type Contents = Overview & PageSteps & { readonly pages: readonly SubjectPage[] 
  * Reads the data of a report. Which exchanges are the evidence for the findings is known only at the end, so files are read a second time
  * for the sample. For a pipe, the evidence is looked up among the exchanges that were sampled in the only pass.
  */
-export async function readReport(source: ReportSource, sample: Sample): Promise<{ record: SummaryRecord; overview: Contents }> {
+export async function readReport(source: ReportSource, sample: Sample): Promise<{ record: SummaryRecord; contents: Contents }> {
   const { filter = null, readAgain } = source;
   const sampling = { apis: 'all', filter, exchanges: sample } as const;
   const preview: Reader = { readsMalformed: true, every: ({ decoded }) => sample.preview(decoded) };
@@ -63,7 +63,7 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   const contents = { ...overview, pages: pages ?? (await pagesOfFilteredReport(source, record, overview)) };
   sample.prove([...overview.findings, ...overview.marks]);
   await readAgain?.({ ...sampling, namesTopics: true, skips: (exchange) => sample.skips(exchange) });
-  return { record, overview: contents };
+  return { record, contents };
 }
 
 /**
@@ -77,6 +77,7 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Reader
   const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_PAGE_TRACE_BYTES });
   const details = filter === null || filter.isTimeOnly ? new Details(scope.cluster) : null;
   const ofMatches = [activityReader(activity), ...others];
+  // The readers of filtered counts run only if there is a filter. Otherwise all exchanges match.
   const { observer, report } = analysisPass(
     scope,
     [...allReaders, stepReader(tracer), ...(details ? everySubjectReaders(details, scope) : []), ...(filter ? [] : ofMatches)],

@@ -40,8 +40,8 @@ async function read(files: readonly File[]): Promise<PageData> {
   const reader = (index: 0 | 1) => (pass: Pass) => observe(inputs, withProgress(size, index), pass);
   const readAgain = (pass: Pass) => reader(1)(pass).then(() => true);
   const sample = new ExchangeSample();
-  const { record, overview } = await readReport({ captures, clockOf: pageClock, read: reader(0), readAgain }, sample);
-  return pageData({ captures, record, inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] }, overview, sample);
+  const { record, contents } = await readReport({ captures, clockOf: pageClock, read: reader(0), readAgain }, sample);
+  return pageData({ captures, record, inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] }, contents, sample);
 }
 
 function withProgress(size: number, pass: 0 | 1): ReadSettings {

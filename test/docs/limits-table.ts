@@ -35,6 +35,7 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
   ],
   [mebibytes(limits.MAX_TRACE_BYTES), 'Memory for a trace', 'The trace ends early. Select fewer clients or a shorter time.'],
   [count(limits.MAX_PAGE_EXCHANGES), 'Exchanges in an HTML report', 'The report keeps a sample.'],
+  [count(limits.MAX_PAGE_SUBJECTS), 'Names in an HTML report that are links', 'The least busy ones are plain text.'],
   [mebibytes(limits.MAX_PASTE_BYTES), 'Input of `decode`', 'It is refused.'],
 ];
 

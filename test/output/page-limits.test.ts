@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import test from 'ava';
 import { Activity, OTHERS } from '../../src/analysis/model/activity.ts';
+import { observe } from '../../src/library/reading.ts';
 import {
   MAX_CHART_SERIES,
   MAX_PAGE_BYTES,
@@ -104,4 +105,18 @@ test('series beyond MAX_CHART_SERIES are counted together', (t) => {
   const { errorsByCode } = new Activity();
   for (const code of [...range(MAX_CHART_SERIES + 3), 0]) errorsByCode.of(code).add(0, 1, 0);
   t.is(errorsByCode.get(OTHERS)?.buckets()[0]?.records, 3);
+});
+
+test('the sample of a file, which the first pass chooses, is that of a single pass', async (t) => {
+  const writes = range(MAX_PAGE_EXCHANGES + 500).map((at) => produce(at / 100, { 'a-0': { records: [batch(1)] } }));
+  const file = captureFile(captureOf(connectionOnPort('p', 1, writes)));
+  const sample = new ExchangeSample();
+  await observe([file], {}, { apis: 'all', exchanges: sample });
+  const { report } = await pageOf(file);
+  t.is(report.exchangeCount, writes.length);
+  t.true(report.exchanges.length < MAX_PAGE_EXCHANGES);
+  t.deepEqual(
+    report.exchanges.map(({ id }) => id),
+    sample.all().map(({ line }) => line.id),
+  );
 });

@@ -53,6 +53,12 @@ export function incident({ topic = 'documents', uploader = 'uploader', group = '
   );
 }
 
+/** A Metadata response with the topics `t0`, `t1` and so on, and writes to the last but one of them. */
+export function manyTopics(count: number): Uint8Array {
+  const names = range(count).map((index) => `t${index}`);
+  return captureOf(connectionOnPort('app', 1, topicNames(0, ...names), produce(1, { [`t${count - 2}-0`]: { records: [batch(1)] } })));
+}
+
 export interface WrittenPage extends PageData {
   readonly html: string;
   /** All the text that can be extracted from the page, including its decompressed report data and frames. */

@@ -9,7 +9,7 @@ import type { Report } from '../../src/output/page/report.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
-import { incident, pageOf } from './incident.ts';
+import { incident, manyTopics, pageOf } from './incident.ts';
 
 const INCIDENT = 'captures/incident-orders-retention.pcap.gz';
 /** Holds the secrets of its connections, which the command uses. */
@@ -146,9 +146,12 @@ inBrowser(`a finding highlights its span and subjects, opens its symptoms, and l
   t.deepEqual(await textsOf(page, '#timeline mark'), ['max.message.bytes', 'documents', 'MESSAGE_TOO_LARGE']);
   t.deepEqual(await textsOf(page, '#topics mark'), ['uploader', 'documents']);
   for (const name of ['x', 'width']) t.regex((await page.locator('.lag .highlight').getAttribute(name)) ?? '', /^3[23]\.\d+%/);
-  await page.locator('.findings .findings li').getByRole('link').click();
+  await page
+    .locator('.findings .findings li')
+    .getByRole('link', { name: /exchange/ })
+    .click();
   await awaitText(page, '#tree [aria-selected=true]', 'MESSAGE_TOO_LARGE');
-  t.is(await textOf(page.locator('#exchange:focus h3')), 'Produce v9 from uploader');
+  t.is(await textOf(page.locator('#exchange:focus h3')), 'Produce v9 from uploader to 10.0.0.1:9092');
   t.deepEqual(await textsOf(page, '.byte.lit'), ['00', '0a']);
   await page.getByRole('button', { name: /^request/i }).click();
   await awaitText(page, '#tree', 'RecordBatch');
@@ -321,6 +324,11 @@ inBrowser(`names stay text, whatever they hold${why}`, async (t) => {
     }
     // No quotes protect this file name in every shell.
     t.regex(await textOf(page.locator('.advice code').first()), / NAME$/);
+    if (javaScriptEnabled) {
+      await page.locator('#topics tbody th a', { hasText: 'onerror' }).click();
+      await awaitText(page, 'article td', '</script><script>alert(1)</script>');
+      t.is(await page.locator('img, b, #app script, svg[onload]').count(), 0);
+    }
     t.deepEqual(errors, []);
   }
 });
@@ -356,10 +364,12 @@ for (const [colorScheme, width] of [
       incidentPath,
       `${incidentPath}#search=describeconfigs+orders`,
       `${labPath}#finding=f1&time=10-50&failed=1&produced=clicks`,
+      `${incidentPath}#page=topic+orders`,
+      `${incidentPath}#page=broker+1`,
       emptyPath,
     ]) {
       const { page } = await openPage(browser, path, { colorScheme, viewport: { width, height: 900 } });
-      if (path !== emptyPath) await page.locator('#tree, #configs').waitFor();
+      if (path !== emptyPath) await page.locator('#tree, #configs, article').waitFor();
       await page.evaluate(readFileSync('node_modules/axe-core/axe.min.js', 'utf8'));
       const found = (await page.evaluate('axe.run()')) as { violations: { id: string; nodes: { html: string }[] }[] };
       t.deepEqual(
@@ -382,4 +392,78 @@ inBrowser(`the steps of a chosen client are those of trace, and lead to their ex
   const texts = steps.flatMap((step) => (step.clientId === clientId ? step.text : []));
   t.deepEqual(await textsOf(page, '#steps tbody bdi'), texts);
   t.deepEqual(errors, []);
+});
+
+const STUCK = 'test/data/cluster/poison-record.pcap.gz';
+const awaitTitle = (page: Page, title: RegExp) => awaitText(page, 'h1', title);
+
+async function openedReport(name: string, ...words: readonly string[]) {
+  const path = join(folder, name);
+  await runCli(['report', '-q', ...words, '-o', path]);
+  return opened(path);
+}
+
+inBrowser(`clicks lead from a finding to a group, a topic and a broker, and the Back button returns${why}`, async (t) => {
+  const { page, errors } = await openedReport('stuck.html', STUCK);
+  await page.locator('#findings a[href*="page=group"]').first().click();
+  await awaitTitle(page, /^Group "/);
+  t.true((await textsOf(page, 'h2')).includes('Offsets'));
+  await page.getByRole('link', { name: 'signups', exact: true }).first().click();
+  await awaitTitle(page, /^Topic "signups"/);
+  await page
+    .locator('section', { hasText: /^Partitions/ })
+    .locator('td[data-heading=leader] a')
+    .first()
+    .click();
+  await awaitTitle(page, /^Broker \d/);
+  t.regex(await page.title(), /^broker \d – poison-record/);
+
+  const pasted = await opened(page.url().slice('file://'.length));
+  t.is(await textOf(pasted.page.locator('article')), await textOf(page.locator('article')));
+  for (const title of [/^Topic "signups"/, /^Group "/, /^poison-record/]) {
+    await page.goBack();
+    await awaitTitle(page, title);
+  }
+  t.deepEqual(errors, []);
+});
+
+inBrowser(`the keyboard opens a page at its top, and returns to the link that was followed${why}`, async (t) => {
+  const { page } = await opened(incidentPath);
+  const link = page.locator('#topics').getByRole('link', { name: 'orders', exact: true });
+  await link.focus();
+  const top = await page.evaluate('scrollY');
+  t.true(Number(top) > 0);
+  await link.press('Enter');
+  await page.locator('h1:focus', { hasText: 'Topic "orders"' }).waitFor();
+  t.is(await page.evaluate('scrollY'), 0);
+  await page.goBack();
+  await page.locator('#topics a:focus', { hasText: 'orders' }).waitFor();
+  t.is(await page.evaluate('scrollY'), top);
+});
+
+inBrowser(`a redacted report and a dropped capture have the links too${why}`, async (t) => {
+  const redacted = await openedReport('redacted.html', '--redact', STUCK);
+  const dropped = await openPage(browser, emptyPath);
+  await dropped.page.locator('input[type=file]').setInputFiles(STUCK);
+  for (const [{ page, errors }, commands] of [
+    [redacted, 0],
+    [dropped, 1],
+  ] as const) {
+    await page.locator('#findings a[href*="page=topic"]').first().click();
+    await awaitTitle(page, commands === 0 ? /^Topic "topic-/ : /^Topic "signups"/);
+    t.is(await page.locator('article code').count(), commands);
+    t.deepEqual(errors, []);
+  }
+});
+
+inBrowser(`the search finds a name whose page is left out, which shows its command${why}`, async (t) => {
+  const capture = join(folder, 'many.pcap');
+  writeFileSync(capture, manyTopics(3000));
+  const { page } = await openedReport('many.html', capture);
+  await page.getByLabel('Search names').fill('t2999');
+  await page.locator('#directory').getByRole('link').click();
+  await awaitText(page, 'article code', /^kafka-dissect describe --topic t2999 .*many\.pcap$/);
+  await page.evaluate(`location.hash = 'page=topic+other'`);
+  await awaitTitle(page, /not in this report/);
+  t.is(await page.locator('article').count(), 0);
 });

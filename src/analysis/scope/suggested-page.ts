@@ -24,7 +24,8 @@ export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | n
   if (subject === null) return null;
   // A page takes no other filter than a time window, which is kept if the whole finding lies within it.
   const { since, until, localTime } = scope.filter?.options ?? {};
-  const options = filterWords({ ...subjectFilter(...subject), ...(scope.overlaps(last, first) && { since, until }), localTime });
+  const isInWindow = scope.overlaps(first) && scope.overlaps(last);
+  const options = filterWords({ ...subjectFilter(...subject), ...(isInWindow && { since, until }), localTime });
   // A page has the offsets and the config changes of its subject, but neither single exchanges nor packets.
   const hasEvidence = evidence?.page !== undefined || evidence?.view === 'traffic' || evidence?.view === 'timeline';
   return { command: { words: ['describe'], options }, hasEvidence };
@@ -37,7 +38,7 @@ function subjectOf({ title, about }: Finding, withoutPage: ReadonlySet<unknown>)
     topic: topics.map((topic) => (withoutPage.has(topic) ? null : topic.name)),
     group: groups.map((group) => (withoutPage.has(group) ? null : group.id)),
     client: clients.map(({ id }) => id),
-    broker: brokers.map(({ nodeId }) => String(nodeId)),
+    broker: brokers.map(({ nodeId }) => nodeId?.toString() ?? null),
   };
   for (const part of title) {
     if (typeof part === 'string') continue;

@@ -35,7 +35,7 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
     },
     readAgain: inputs.canReadAgain ? readAgain : null,
   };
-  const { record, overview } = await readReport(source, sample);
+  const { record, contents } = await readReport(source, sample);
   const refusal = file.reasonNotToWrite(record);
   if (refusal !== null) return run.conclude(refusal);
 
@@ -51,8 +51,8 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
   ].filter((caveat) => typeof caveat === 'string');
   const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
   const facts = { captures: inputs.names, record, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
-  file.write(fittedPage(() => pageData(facts, overview, sample), sample));
-  if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(overview.findings)}`);
+  file.write(fittedPage(() => pageData(facts, contents, sample), sample));
+  if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(contents.findings)}`);
 }
 
 /** `1 problem, 3 notices` */

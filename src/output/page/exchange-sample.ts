@@ -57,6 +57,7 @@ export class ExchangeSample {
     return !this.#isChosen(exchange) && !this.#isProof(exchange);
   }
 
+  /** Keeps the exchange if it is a proof or belongs to the sample. */
   exchange(decoded: DecodedExchange): void {
     if (this.#previewed.size === 0) this.seen++;
     let kept: KeptExchange | undefined;
@@ -134,7 +135,7 @@ function keyOf({ exchange: { request, correlationId } }: Pick<DecodedExchange, '
   return request.first.number * 0x10000 + (correlationId & 0xffff);
 }
 
-/** A proof that is also sampled must keep its frames when the sample drops it. */
+/** Counts a second use of the frames, so that those of a proof still count as pooled when the sample drops the exchange. */
 function retained(kept: KeptExchange): KeptExchange {
   for (const frame of kept.frames) frame.refCount++;
   return kept;

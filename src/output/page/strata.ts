@@ -15,9 +15,11 @@ interface Stratum<Item> {
 }
 
 /**
- * Ranks are the fractional parts of its multiples. These are evenly spread and not periodic, so they can't align with a client's polling.
+ * The inverse of the golden ratio. The fractional parts of its multiples are evenly spread and not periodic, so ranks can't align with a
+ * client's polling.
  */
-const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+const RANK_STEP = (Math.sqrt(5) - 1) / 2;
+/** DescribeConfigs is the main job, so its strata may be this many times as large as the others. */
 const DESCRIBE_CONFIGS_PRIORITY = 8;
 
 /** A stratified sample of exchanges. It keeps an `Item` for each, and shrinks by halving its largest stratum evenly over time. */
@@ -33,7 +35,7 @@ export class Strata<Item> {
   /** Calls `itemOf` only if the exchange is sampled. */
   offer(decoded: DecodedExchange, itemOf: (decoded: DecodedExchange) => Item): void {
     const stratum = this.#stratumOf(decoded);
-    const rank = (stratum.seen++ * GOLDEN_RATIO) % 1;
+    const rank = (stratum.seen++ * RANK_STEP) % 1;
     if (rank >= stratum.share) return;
     stratum.kept.push({ rank, item: itemOf(decoded) });
     this.size++;

@@ -33,10 +33,10 @@ function Title({ text }: { readonly text: LinkedText }) {
   );
 }
 
-function Omitted({ name, subjects: [own], see }: SubjectPage) {
+function Omitted({ subjects: [own], see }: SubjectPage) {
   return (
     <>
-      <Title text={[own.startsWith('broker ') ? own : `${own.split(' ', 1)[0]} ${name.replace(/^topic id /, 'id ')}`]} />
+      <Title text={[own]} />
       <p>This page is left out to keep the report small.</p>
       <Command label="This command prints it" words={see} />
     </>
@@ -60,10 +60,10 @@ function Content({ title, introduction, caveats = [], sections, related, see }: 
   return (
     <>
       <Title text={title} />
-      <Paragraphs texts={introduction} style="soft" />
+      <Paragraphs texts={introduction} kind="soft" />
       {report.edges.length > 0 && <p class="soft">{`${day(axis.start)}, ${spanText(axis)} UTC`}</p>}
       {report.isFiltered && <p class="soft">This page counts all exchanges of that time. The report's other filters don't apply to it.</p>}
-      <Paragraphs texts={caveats} style="notable" />
+      <Paragraphs texts={caveats} kind="notable" />
       {sections.map((section) =>
         section === absent[0] ? (
           <p key={section} class="absent">
@@ -81,26 +81,26 @@ function Content({ title, introduction, caveats = [], sections, related, see }: 
           </p>
         </section>
       )}
-      <Command label="To print this page with all its rows" words={[...see, '--full']} />
+      <Command label="To print this page with all its lines" words={[...see, '--full']} />
     </>
   );
 }
 
-function Paragraphs({ texts, style = '' }: { readonly texts: readonly LinkedText[]; readonly style?: string }) {
+function Paragraphs({ texts, kind = '' }: { readonly texts: readonly LinkedText[]; readonly kind?: string }) {
   return texts.map((text) => (
-    <p key={text} class={style}>
+    <p key={text} class={kind}>
       <Linked text={text} />
     </p>
   ));
 }
 
 function PageSection({ title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose }: Section<LinkedText>) {
-  const styleOf = (index: number) => (columns[index]?.isNumber ? 'number' : prose && index === columns.length - 1 ? 'prose' : '');
+  const classOf = (index: number) => (columns[index]?.isNumber ? 'number' : prose && index === columns.length - 1 ? 'prose' : '');
   return (
     <section>
       <div class="bar">
         <h2>{title}</h2>
-        {note && <Paragraphs texts={[note]} style="soft" />}
+        {note && <Paragraphs texts={[note]} kind="soft" />}
       </div>
       {rows.length > 0 && (
         <table>
@@ -108,7 +108,7 @@ function PageSection({ title, note, columns = [], rows = [], facts = [], omitted
             <thead>
               <tr>
                 {columns.map(({ heading }, index) => (
-                  <th key={index} class={styleOf(index)}>
+                  <th key={index} class={classOf(index)}>
                     {heading}
                   </th>
                 ))}
@@ -119,7 +119,7 @@ function PageSection({ title, note, columns = [], rows = [], facts = [], omitted
             {rows.map(({ cells, tone }) => (
               <tr key={cells} class={tone}>
                 {cells.map((cell, index) => (
-                  <td key={index} class={styleOf(index)} data-heading={columns[index]?.heading}>
+                  <td key={index} class={classOf(index)} data-heading={columns[index]?.heading}>
                     <Linked text={cell} />
                   </td>
                 ))}
@@ -128,7 +128,7 @@ function PageSection({ title, note, columns = [], rows = [], facts = [], omitted
           </tbody>
         </table>
       )}
-      {omittedLines > 0 && <p class="soft">{many(omittedLines, 'more line')} with the command at the end of this page.</p>}
+      {omittedLines > 0 && <p class="soft">Not shown: {many(omittedLines, 'more line')}.</p>}
       <Paragraphs texts={facts} />
     </section>
   );

@@ -354,3 +354,9 @@ test.serial("a broker's page says when it was unavailable, and whether it was ba
   t.regex(await availability('healthy-rolling-restart'), /was seen back [\d.]+ s later\..* back in all of them/);
   t.is(await availability('healthy-steady'), '');
 });
+
+test.serial('a broker whose configs a client described is not counted among the topics', async (t) => {
+  const reads = [describe(0, 'topic:a', [set('retention.ms', '1000')]), describe(1, 'broker:1', [set('num.io.threads', '8', 4)])];
+  const text = await page(t, ['--client-id', 'ops'], connectionOnPort('ops', 1, reads));
+  t.regex(text, /Described the configs of topic "a", as well as broker 1\./);
+});

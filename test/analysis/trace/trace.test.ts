@@ -183,7 +183,7 @@ test('a trace ends at MAX_TRACE_BYTES, and says when', async (t) => {
 
 async function pageOf(file: string) {
   const source = { captures: [file], clockOf: () => String, read: (pass: Pass) => observe([file], {}, pass), readAgain: null };
-  return (await readReport(source, { exchange() {}, prove() {}, preview() {}, skips: () => false })).overview;
+  return (await readReport(source, { exchange() {}, prove() {}, preview() {}, skips: () => false })).contents;
 }
 
 test("a page's trace ends at MAX_PAGE_TRACE_BYTES, and says when", async (t) => {

@@ -17,8 +17,10 @@ import * as say from '../say.ts';
 type WithResource = { readonly resource: Resource };
 type WithKey = { readonly key: string };
 
-/** `topics "a", "b", "c" and 7 more`, `broker 1`, `all brokers` */
+/** `topics "a", "b", "c" and 7 more`, `broker 1`, `all brokers`; `topic "a", as well as broker 1` if the types differ. */
 export function resourcesMessage(items: readonly WithResource[]): Message {
+  const byType = indexed(items, ({ resource }) => resource.type);
+  if (byType.size > 1) return say.joined(', as well as ', ...Array.from(byType.values(), resourcesMessage));
   const names = unique(items, ({ resource }) => resource.name);
   const type = items[0]?.resource.type ?? TOPIC;
   if (type === TOPIC) return message`${say.plural(names.length, 'topic')} ${say.listed(names.map((name) => typed('topic', name)))}`;

@@ -46,7 +46,7 @@ export class Labels {
     return [...parts, words].filter((part) => part !== '');
   }
 
-  /** A message doesn't say which cluster a name belongs to. */
+  /** The key has no cluster, since a message doesn't say it. So it leads to the pages of that name in all clusters. */
   #subjectOf(part: Message[number]): SubjectKey | null {
     if (typeof part === 'string') return null;
     if (part.kind === 'broker') return `broker ${part.name}`;

@@ -29,8 +29,8 @@ interface Candidate {
 }
 
 /**
- * The subjects that findings name, then the unusual clients, and then the busiest subjects of each kind in turn. The first ones have their
- * pages. `isFiltered`: only the subjects that the overview names are included.
+ * Lists the subjects that findings name, then the unusual clients, and then the busiest subjects of each kind in turn. Their pages are
+ * built in that order, until the report has no more room. `isFiltered`: only the subjects that the overview names are listed.
  */
 export function subjectPages(facts: PageFacts, labels: Labels, overview: Overview, isFiltered: boolean): SubjectPage[] {
   const featured = [...overview.findings.flatMap(({ subjects }) => subjects), ...keysOf(overview.clients.filter(({ traits }) => traits))];
@@ -67,14 +67,13 @@ function tabledSubjects({ topics, clients, brokers }: Overview): SubjectKey[] {
   return keysOf([...topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]), ...clients, ...brokers]);
 }
 
-/** A host has a page if it has clients without an id, or if a finding names it and it has no clients at all. */
+/** A host has a page if it has clients without an id, or if a finding names it. */
 function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
   const { cluster, flows, usages } = facts;
   const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(cluster));
   const byHost = indexed(clients, ({ host }) => host);
-  const hosts = unique([...clients, ...facts.connections], ({ host }) => host).filter(
-    (host) => byHost.get(host)?.some(({ id }) => !id) ?? featured.has(labels.label('host', host).subject),
-  );
+  const hasPage = (host: string) => byHost.get(host)?.some(({ id }) => !id) || featured.has(labels.label('host', host).subject);
+  const hosts = unique([...clients, ...facts.connections], ({ host }) => host).filter(hasPage);
   const weights = new Map<unknown, number>();
   const weigh = (subjects: readonly unknown[], weight: number) => {
     for (const subject of subjects) weights.set(subject, (weights.get(subject) ?? 0) + weight);
@@ -122,7 +121,7 @@ function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySe
     ),
     hosts.map((host) => ({
       label: labels.label('host', host),
-      aliases: byHost.has(host) ? [labels.label('client', null).subject] : [],
+      aliases: byHost.get(host)?.some(({ id }) => !id) ? [labels.label('client', null).subject] : [],
       options: ['--client', host],
       subjects: { clients: byHost.get(host) ?? [], hosts: [host] },
       weight: weightOf(byHost.get(host) ?? []),
@@ -139,7 +138,10 @@ function contentOf(page: Description, labels: Labels, relatedTo: (options: reado
     sections: page.sections.map(({ note, rows = [], facts = [], ...section }) => ({
       ...section,
       ...(note && { note: linked(note) }),
-      rows: rows.map(({ cells, tone }) => ({ cells: cells.map(linked), ...(tone && { tone }) })),
+      rows: rows.map(({ cells, isAbnormal, tone = isAbnormal ? 'notable' : undefined }) => ({
+        cells: cells.map(linked),
+        ...(tone && { tone }),
+      })),
       facts: facts.map(linked),
     })),
     related: [...new Set(page.related.flatMap(relatedTo))].slice(0, MAX_RELATED),

@@ -1,0 +1,94 @@
+import { readFileSync } from 'node:fs';
+import test from 'ava';
+import { sumOf } from '../../src/base/collections.ts';
+import { unlinked } from '../../src/contract/overview.ts';
+import { summary } from '../../src/index.ts';
+import { MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../src/limits.ts';
+import type { Report } from '../../src/output/page/report.ts';
+import { connectionOnPort } from '../analysis/group-lab.ts';
+import { captureOf, metadata } from '../analysis/lab.ts';
+import { batch, produce } from '../analysis/traffic-lab.ts';
+import { ended, startCli } from '../helpers/run-cli.ts';
+import { captureFile, incident, manyTopics, pageOf, removeCaptures, unpackPage } from './incident.ts';
+import { withTerminalPage } from './terminal-pages.ts';
+
+test.after.always(removeCaptures);
+
+const lab = captureFile(incident());
+const keysOf = ({ pages }: Report) => pages.map(({ subjects: [own] }) => own);
+
+for (const name of ['broker-killed', 'poison-record', 'acl-deleted']) {
+  test(`the report of ${name} has the findings of summary, and the pages of describe`, async (t) => {
+    const file = `test/data/cluster/${name}.pcap.gz`;
+    const { report } = await pageOf(file);
+    t.deepEqual(
+      report.findings.map(({ text }) => unlinked(text)),
+      (await summary(file)).flatMap((row) => (row.type === 'finding' ? row.text : [])),
+    );
+    for (const kind of ['topic', 'group', 'client', 'broker']) {
+      const page = report.pages.find(({ subjects: [own] }) => own.startsWith(kind));
+      if (page === undefined) return t.fail(kind);
+      const { inReport, onTerminal } = await withTerminalPage(file, page);
+      t.true(inReport.length > 10);
+      t.deepEqual(inReport, onTerminal);
+    }
+  });
+}
+
+test('the subjects of findings have the first pages', async (t) => {
+  t.deepEqual(keysOf((await pageOf(lab)).report).slice(0, 3), ['topic documents', 'client uploader', 'client terraform']);
+});
+
+test("a report's time window applies to its pages and to their commands", async (t) => {
+  const { report } = await pageOf('--since', '+10s', '--until', '+20s', lab);
+  const page = report.pages.find(({ name }) => name === 'clicks');
+  if (page === undefined) return t.fail();
+  t.deepEqual(page.see, ['describe', '--topic', 'clicks', '--since', '+10s', '--until', '+20s']);
+  const { inReport, onTerminal } = await withTerminalPage(lab, page, { since: '+10s', until: '+20s' });
+  t.deepEqual(inReport, onTerminal);
+});
+
+test('a filtered report has whole pages, but only of the names that match', async (t) => {
+  const [{ report, everything }, whole] = [await pageOf('--client-id', 'tracker', lab), await pageOf(lab)];
+  t.false(keysOf(report).includes('topic documents'));
+  t.true(everything.includes('topic clicks'));
+  const sectionsOf = ({ pages }: Report) => pages.find(({ name }) => name === 'clicks')?.content?.sections ?? null;
+  t.not(sectionsOf(report), null);
+  t.deepEqual(sectionsOf(report), sectionsOf(whole.report));
+});
+
+test('the report of a pipe has the pages of the file', async (t) => {
+  const child = startCli(['report', '-q', '-']);
+  child.stdin?.end(readFileSync(lab));
+  t.deepEqual(unpackPage((await ended(child)).stdout).report.pages, (await pageOf(lab)).report.pages);
+});
+
+test('a name in two clusters leads to both pages, and a client without an id to the page of its host', async (t) => {
+  const write = produce(1, { 'orders-0': { records: [batch(1)] } });
+  const cluster = (port: number, host: string, id: string) => ({
+    ...connectionOnPort('', port, metadata(0, [[1, host, 9092]], id), write),
+    server: `${host}:9092`,
+  });
+  const { report } = await pageOf(captureFile(captureOf(cluster(1, '10.0.0.1', 'east'), cluster(2, '10.5.0.1', 'west'))));
+  const titlesOf = (key: string) =>
+    report.pages.flatMap(({ subjects, content }) => (subjects.some((each) => each === key) ? unlinked(content?.title ?? []) : []));
+  t.deepEqual(titlesOf('topic orders'), ['topic "orders" of cluster "east"', 'topic "orders" of cluster "west"']);
+  t.deepEqual(titlesOf('topic orders of "west"'), ['topic "orders" of cluster "west"']);
+  t.deepEqual(titlesOf('broker 10.0.0.1:9092'), ['broker 1 of cluster "east"']);
+  t.regex(titlesOf('client (no client id)').join(), /10\.0\.0\.\d+$/);
+});
+
+test('a report has at most MAX_PAGE_SUBJECTS names and MAX_PAGE_SUBJECT_TEXT of pages, the busiest first', async (t) => {
+  const { pages } = (await pageOf(captureFile(manyTopics(MAX_PAGE_SUBJECTS)))).report;
+  t.is(pages.length, MAX_PAGE_SUBJECTS);
+  t.like(
+    pages.find(({ subjects: [own] }) => own.startsWith('topic')),
+    {
+      name: `t${MAX_PAGE_SUBJECTS - 2}`,
+      content: { title: ['topic ', [`"t${MAX_PAGE_SUBJECTS - 2}"`, `topic t${MAX_PAGE_SUBJECTS - 2}`]] },
+    },
+  );
+  const size = sumOf(pages, ({ content }) => (content === null ? 0 : JSON.stringify(content).length));
+  t.true(size <= MAX_PAGE_SUBJECT_TEXT && size > 0.99 * MAX_PAGE_SUBJECT_TEXT, String(size));
+  t.like(pages.at(-1), { content: null, see: ['describe', '--topic'] });
+});
