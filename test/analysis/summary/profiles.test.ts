@@ -6,6 +6,7 @@ import { type ProfileRow, type ReadSettings, summary } from '../../../src/index.
 import { pcapFile } from '../../helpers/packets.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
+import { unpackPage } from '../../page/incident.ts';
 import {
   changed,
   connectionOnPort,
@@ -475,8 +476,9 @@ test('--redact hides the names in a profile, and keeps its settings', async (t) 
   );
   for (const args of [['summary'], ['summary', '-f', 'table', '--rows', 'profile'], ['trace', '-f', 'table'], ['report', '-o', '-']]) {
     const { stdout } = await runCli([...args, '--redact', path]);
-    t.notRegex(stdout, /mailer|billing|orders|pod-0|10\.0\.0\.9|transactional\.id\W+all/, args.join(' '));
-    t.regex(stdout, /session\.timeout\.ms\W+45000/, args.join(' '));
+    const text = args[0] === 'report' ? unpackPage(stdout).everything : stdout;
+    t.notRegex(text, /mailer|billing|orders|pod-0|10\.0\.0\.9|transactional\.id\W+all/, args.join(' '));
+    t.regex(text, /session\.timeout\.ms\W+45000/, args.join(' '));
   }
 });
 
