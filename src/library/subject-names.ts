@@ -1,5 +1,5 @@
 import { Details } from '../analysis/model/details/details.ts';
-import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
+import { NO_STYLE, PageFacts } from '../analysis/queries/describe/page-facts.ts';
 import { chosenSubjects } from '../analysis/queries/describe/subjects.ts';
 import { nodeDetails } from '../analysis/read/details/nodes.ts';
 import { requestDetails } from '../analysis/read/details/requests.ts';
@@ -26,10 +26,7 @@ export function subjectNamesAnswer(): Answer<SubjectName> {
     rows(record) {
       pass.observer.finish(record);
       const options = { scope, details, showSecrets: false, packets: new PacketNames([]), hasKey: null };
-      const { topics, groups, clients, brokers } = chosenSubjects(
-        new PageFacts(options, { clock: String, explain: () => null, maxRows: 0 }),
-        choice,
-      );
+      const { topics, groups, clients, brokers } = chosenSubjects(new PageFacts(options, NO_STYLE), choice);
       return [
         ...named(
           'topic',

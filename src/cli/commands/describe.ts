@@ -1,3 +1,4 @@
+import { NO_STYLE } from '../../analysis/queries/describe/page-facts.ts';
 import { SECTION_ROWS } from '../../contract/description.ts';
 import { type Message, messageText } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
@@ -34,7 +35,7 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
         yield row;
       }
       if (!isEmpty || !answer.subject) return;
-      const hasPage = answer.pages(record, { clock: String, explain: () => null, maxRows: 0 }).length > 0;
+      const hasPage = answer.pages(record, NO_STYLE).length > 0;
       const onlyOnPage = [
         `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
         `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,

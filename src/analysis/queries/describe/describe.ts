@@ -12,12 +12,10 @@ import { TrafficQuery } from '../traffic.ts';
 import { unseenCaveats } from './coverage.ts';
 import { indexPage } from './index-page.ts';
 import { configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
-import { type DescribeOptions, PageFacts, type PageStyle } from './page-facts.ts';
+import { type DescribeOptions, NO_STYLE, PageFacts, type PageStyle } from './page-facts.ts';
 import { pageOf } from './pages.ts';
 import { findingsAbout } from './problem-sections.ts';
 import { chosenSubjects, NO_SUBJECTS, type Subjects, subjectsOfPages, unidentifiedBroker } from './subjects.ts';
-
-const NO_STYLE: PageStyle = { clock: () => '', explain: () => null, maxRows: 0 };
 
 function isChosenResource(choice: SubjectChoice, type: number, name: string): boolean {
   return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));

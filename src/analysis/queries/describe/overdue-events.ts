@@ -16,7 +16,7 @@ const OVERDUE_MILLIS = 5000;
 
 const allowedMillis = ({ allowedWait }: Unanswered) => (Number.isFinite(allowedWait.allowedMillis) ? allowedWait.allowedMillis : 0);
 
-/** For all pages of a report, since a capture can end with very many requests in flight. */
+/** Cached, because every page of a report needs this list, and a capture can end with very many requests in flight. */
 const overdueByFacts = new WeakMap<PageFacts, readonly Unanswered[]>();
 
 function allOverdue(facts: PageFacts): readonly Unanswered[] {

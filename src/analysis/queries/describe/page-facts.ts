@@ -52,6 +52,9 @@ export interface PageStyle {
   readonly maxRows: number;
 }
 
+/** For callers that use the facts, but print no page. */
+export const NO_STYLE: PageStyle = { clock: () => '', explain: () => null, maxRows: 0 };
+
 export interface DescribeOptions extends ConfigOptions {
   readonly details: Details;
   /** The test of `--key`; null without that option. */
@@ -79,7 +82,6 @@ export class PageFacts {
   readonly failures: readonly FailurePart[];
   /** For the pages of brokers: the same errors, counted apart for each server. */
   readonly failuresByServer: readonly FailurePart[];
-  readonly findings: readonly Found[];
   readonly connections: readonly Connection[];
   /** The client of each connection that carried a request. */
   readonly clientsByBroker: ReadonlyMap<Broker, readonly Client[]>;
@@ -91,6 +93,7 @@ export class PageFacts {
   readonly #logs: ReadonlyMap<Partition, readonly PartitionLog[]>;
   readonly #participants: ReadonlyMap<Member | undefined, readonly Participant[]> | null;
   readonly #damaged: ReadonlyMap<Client, readonly ApiUsage[]>;
+  #findings: readonly Found[] | null = null;
 
   constructor(options: DescribeOptions, style: PageStyle) {
     const { scope, details } = options;
@@ -119,7 +122,6 @@ export class PageFacts {
     this.shareDeliveries = shareDeliveriesIn(cluster, counts.volumes.shares);
     this.failures = failurePartsOf(cluster, counts.requests.errors);
     this.failuresByServer = details.errorsByServer ? failurePartsOf(cluster, details.errorsByServer) : this.failures;
-    this.findings = findingsIn(scope, options.packets);
     this.connections = tcpConnections(cluster).filter(({ first, ended }) => scope.overlaps(first, ended));
     const used = indexed(
       this.connections.filter((each) => this.clientOf(each) !== null),
@@ -146,6 +148,12 @@ export class PageFacts {
       scope.filter?.options.until === undefined
         ? null
         : indexed([...cluster.groups.participants.all()].filter(earlier), ({ member }) => member);
+  }
+
+  /** The rules run only when this is first read, since the search for a subject's name needs no findings. */
+  get findings(): readonly Found[] {
+    this.#findings ??= findingsIn(this.scope, this.options.packets);
+    return this.#findings;
   }
 
   /** The end of the time window, or of the capture. */
