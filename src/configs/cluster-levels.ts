@@ -11,7 +11,7 @@ import {
   DYNAMIC_DEFAULT_BROKER_CONFIG,
   STATIC_BROKER_CONFIG,
 } from '../protocol/schema/enums.ts';
-import { type Cause, type ConfigResource, type Description, LOOK_BACK } from './facts.ts';
+import { type Cause, type ConfigResource, LOOK_BACK, type ResourceDescription } from './facts.ts';
 import { type Level, type Moment, valueIn } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
@@ -62,7 +62,7 @@ export class ClusterLevels {
   }
 
   /** The name under which the levels of the broker that described a resource are kept. */
-  brokerOf(resource: Resource, { server, isOfController }: Pick<Description, 'server' | 'isOfController'>): string {
+  brokerOf(resource: Resource, { server, isOfController }: Pick<ResourceDescription, 'server' | 'isOfController'>): string {
     if (isOfController) return CONTROLLER;
     if (isOneBroker(resource)) return resource.name;
     const { nodeId, id } = this.#servers.of(server);

@@ -13,7 +13,7 @@ export const LOOK_BACK = 64;
 
 /** All that the capture says about the configs of one resource. */
 export interface ConfigResource extends Resource {
-  descriptions: Description[];
+  descriptions: ResourceDescription[];
   /** New results are never merged into the descriptions before this index, because something changed after them. */
   openFrom: number;
   writes: ConfigWrite[];
@@ -28,7 +28,7 @@ interface AtCluster {
 }
 
 /** Identical DescribeConfigs results from one server. `first` and `last` are the last packets of the first and the latest response. */
-export interface Description extends AtCluster {
+export interface ResourceDescription extends AtCluster {
   readonly configs: ConfigSet;
   /** The server evidently lists all keys, so a key that is missing is not set. Null if only some keys were requested. */
   readonly isComplete: boolean | null;

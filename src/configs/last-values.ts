@@ -13,10 +13,10 @@ import {
   type ConfigChange,
   type ConfigResource,
   type ConfigWrite,
-  type Description,
   isOnlyDescribed,
   LOOK_BACK,
   mayHaveEffect,
+  type ResourceDescription,
 } from './facts.ts';
 import { effectiveFrom, eventsBetween, justAfter, type Moment, THE_START } from './level.ts';
 import { isSecretEntry } from './secret-classifier.ts';
@@ -113,7 +113,7 @@ function replaces(change: ConfigChange, described: LastConfig): boolean {
 
 /** Whether a later description lacks a key that was set. */
 function isUnlistedSince({ descriptions }: ConfigResource, { key, to, at }: ConfigChange, isPast: Moment): boolean {
-  const lacks = ({ configs, isComplete, absentKeys, last }: Description) =>
+  const lacks = ({ configs, isComplete, absentKeys, last }: ResourceDescription) =>
     isPast(last) && elapsed(at, last) >= PROPAGATION_MILLIS && (isComplete ? !configs.get(key) : absentKeys.includes(key));
   return to.isSet === true && descriptions.slice(-LOOK_BACK).some(lacks);
 }

@@ -3,7 +3,7 @@ import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { BROKER } from '../protocol/schema/enums.ts';
 import type { ConfigSet } from './config-set.ts';
-import type { ConfigResource, ConfigWrite, Description, LogRecord } from './facts.ts';
+import type { ConfigResource, ConfigWrite, LogRecord, ResourceDescription } from './facts.ts';
 import { type Level, NO_VALUE } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';
 import { type Observation, observationsOf, varyingKeys } from './series.ts';
@@ -61,7 +61,7 @@ export function changingKeys(resource: ConfigResource): Set<string> {
 }
 
 /** The keys with a dynamic value that some of a broker's descriptions lack, although they were asked for. */
-function sometimesListed(descriptions: readonly Description[]): string[] {
+function sometimesListed(descriptions: readonly ResourceDescription[]): string[] {
   const complete = new Set(descriptions.flatMap(({ configs, isComplete }) => (isComplete ? configs : [])));
   const absent = new Set(descriptions.flatMap(({ absentKeys }) => absentKeys));
   const counts = new Map<string, number>();

@@ -3,11 +3,11 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { hasChanged } from '../protocol/schema/config-verdicts.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import { isSameEntry } from './config-set.ts';
-import type { Description } from './facts.ts';
+import type { ResourceDescription } from './facts.ts';
 
 /** The first or the last response of a description. */
 export interface Observation {
-  readonly description: Description;
+  readonly description: ResourceDescription;
   readonly at: PacketPosition;
   readonly isLast: boolean;
 }
@@ -21,7 +21,7 @@ export interface Run {
 }
 
 /** In order of time. */
-export function observationsOf(descriptions: readonly Description[]): Observation[] {
+export function observationsOf(descriptions: readonly ResourceDescription[]): Observation[] {
   const observations: Observation[] = [];
   for (const description of descriptions) {
     const { first, last } = description;
@@ -51,7 +51,7 @@ export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
  * The runs of each wanted key. `splits` can end a run even though the value is the same. DescribeConfigs v0 has no sources, and is ignored.
  */
 export function runsOf(
-  descriptions: readonly Description[],
+  descriptions: readonly ResourceDescription[],
   isWanted: (key: string) => boolean,
   splits: (run: Run, observation: Observation) => boolean = () => false,
 ): Map<string, Run[]> {

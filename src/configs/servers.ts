@@ -1,7 +1,7 @@
 import { grouped, sumOf } from '../base/collections.ts';
 import type { Server } from '../origin/server.ts';
 import type { BrokerIdentity, Topology } from '../origin/topology.ts';
-import type { ConfigResource, Description } from './facts.ts';
+import type { ConfigResource, ResourceDescription } from './facts.ts';
 import { runsOf, varyingKeys } from './series.ts';
 import { isCreation } from './writes.ts';
 
@@ -74,8 +74,8 @@ export class ConfigServers {
 }
 
 /** Whether the servers disagree on a config: its value changes more often in their combined responses than their own responses explain. */
-function contradict(descriptions: readonly Description[], keys: ReadonlySet<string>): boolean {
-  const runs = (some: readonly Description[]) => runsOf(some, (key) => keys.has(key));
+function contradict(descriptions: readonly ResourceDescription[], keys: ReadonlySet<string>): boolean {
+  const runs = (some: readonly ResourceDescription[]) => runsOf(some, (key) => keys.has(key));
   const byServer = grouped(descriptions, ({ server }) => server);
   if (byServer.length < 2) return false;
   const apart = byServer.map(runs);

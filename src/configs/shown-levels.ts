@@ -4,7 +4,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
-import type { ConfigResource, Description } from './facts.ts';
+import type { ConfigResource, ResourceDescription } from './facts.ts';
 import type { Report } from './level-history.ts';
 import { BROKER_SOURCES, levelsShownBy, type ShownLevel } from './levels.ts';
 import { observationsOf } from './series.ts';
@@ -18,7 +18,7 @@ export const CONTROLLER = ' controller';
 /** A response's result for one resource. */
 interface Result {
   readonly resource: Resource;
-  readonly description: Description;
+  readonly description: ResourceDescription;
   readonly broker: string;
   readonly at: PacketPosition;
   /** Its position in order of time. */
@@ -44,7 +44,7 @@ export class ShownLevels {
   /** The broker keys of topic keys that our catalogue lacks, as their synonyms name them. */
   readonly #vendorKeys = new Map<string, string>();
 
-  constructor(resources: readonly ConfigResource[], brokerOf: (resource: Resource, description: Description) => string) {
+  constructor(resources: readonly ConfigResource[], brokerOf: (resource: Resource, description: ResourceDescription) => string) {
     const all = resources.flatMap((resource) =>
       observationsOf(resource.type === BROKER_LOGGER ? [] : allDescriptions(resource)).map(
         ({ description, at }): Result => ({ resource, description, broker: brokerOf(resource, description), at, order: 0 }),

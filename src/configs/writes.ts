@@ -3,7 +3,7 @@ import { isAfter } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { listsAllKeys } from './completeness.ts';
-import type { ConfigResource, ConfigWrite, Description } from './facts.ts';
+import type { ConfigResource, ConfigWrite, ResourceDescription } from './facts.ts';
 import type { ConfigEdit } from './values.ts';
 
 /** The controller may have applied a request even though its response is this error. */
@@ -31,7 +31,7 @@ export function replacesAll({ apiKey }: ConfigWrite): boolean {
  * All descriptions of a resource: first the CreateTopics responses, which also list all configs (KIP-525), then the DescribeConfigs
  * results.
  */
-export function allDescriptions(resource: ConfigResource): Description[] {
+export function allDescriptions(resource: ConfigResource): ResourceDescription[] {
   const created = resource.writes.flatMap((write) => {
     const { server, created: configs, last, client } = write;
     if (configs === null || !isAccepted(write)) return [];

@@ -22,7 +22,7 @@ export interface LastValueRow extends ResourceMembers, KnownValue {
 export type DescribeRow = FindingRow | LastValueRow | HistoryRow | ProfileRow | TrafficRow | BrokerRow | ReplicaRow;
 
 /** A page of `describe`. It is for people, and not part of the output contract. The HTML report has its own kind of `Text`. */
-export interface Description<Text = Message> {
+export interface DescribePage<Text = Message> {
   readonly title: Text;
   /** The lines below the title. */
   readonly introduction: readonly Text[];

@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { Description } from './description.ts';
+import type { DescribePage } from './description.ts';
 import type { FindingRow } from './rows.ts';
 
 // The data that the `report` page shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
@@ -57,7 +57,7 @@ export interface SubjectPage {
   readonly content: PageContent | null;
 }
 
-export interface PageContent extends Omit<Description<LinkedText>, 'related'> {
+export interface PageContent extends Omit<DescribePage<LinkedText>, 'related'> {
   readonly related: readonly SubjectKey[];
 }
 

@@ -40,12 +40,12 @@ export class Misses {
         return [nearest(asked, alike) ?? [], names.filter((name) => name.toLowerCase().includes(part))].flat();
       }),
     );
-    if (near.size > 0) return [`Similar ${this.#noun}: ${listed([...near])}.`];
-    return names.length === 0 ? [] : [`Other ${this.#noun}: ${listed(names.sort())}.`];
+    if (near.size > 0) return [`Similar ${this.#noun}: ${quotedNames([...near])}.`];
+    return names.length === 0 ? [] : [`Other ${this.#noun}: ${quotedNames(names.sort())}.`];
   }
 }
 
-function listed(names: readonly string[]): string {
+function quotedNames(names: readonly string[]): string {
   const idsLast = names.toSorted((one, other) => Number(looksLikeTopicId(one)) - Number(looksLikeTopicId(other)));
   const shown = idsLast.slice(0, LISTED).map((name) => JSON.stringify(name));
   return shown.join(', ') + (names.length > LISTED ? ` and ${names.length - LISTED} more` : '');

@@ -15,7 +15,7 @@ import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
 import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
 import { inputName } from '../base/platform/open-source.ts';
 import { filterWords } from '../base/text/filter-words.ts';
-import type { DescribeRow, Description } from '../contract/description.ts';
+import type { DescribePage, DescribeRow } from '../contract/description.ts';
 import type { SummaryRecord } from '../contract/records.ts';
 import { FilterError } from '../errors.ts';
 import { Filter } from '../filters/filter.ts';
@@ -55,7 +55,7 @@ export interface DescribeAnswer extends Answer<DescribeRow> {
   /** The options that name the subject; null for the index. */
   readonly subject: Filter | null;
   /** Call this after the captures have been read. */
-  pages(record: SummaryRecord, style: PageStyle): Description[];
+  pages(record: SummaryRecord, style: PageStyle): DescribePage[];
 }
 
 /** Prepares one pass for `describe`. `captures` are the captures' names. Throws a `FilterError` for an invalid filter. */

@@ -8,7 +8,7 @@ import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternT
 import { writtenText } from './configs.ts';
 import type { Context, Phrases } from './description.ts';
 import { fieldsText, subjectText } from './fields.ts';
-import { clauses, joined, listed, type NameFormatter, term } from './words.ts';
+import { clauses, joined, type NameFormatter, shortList, term } from './words.ts';
 
 type Grant = Pick<Bodies['CreateAclsRequest']['creations'][number], 'operation' | 'permissionType'> & {
   principal: string | null;
@@ -25,7 +25,7 @@ export const adminPhrases: Phrases = {
       const shape = shapeText(assignments.length || numPartitions, assignments[0]?.brokerIds.length ?? replicationFactor);
       return joined(': ', `topic ${context.say.topic(name)}`, clauses(shape, writtenText(TOPIC, configs, context)));
     });
-    return listed(texts, String, '; ');
+    return shortList(texts, String, '; ');
   },
   CreateTopicsResponse({ topics: [first, second] }, context) {
     const asked = viewOf<'CreateTopicsRequest'>(requestOf(context))?.topics[0];
@@ -33,7 +33,7 @@ export const adminPhrases: Phrases = {
     return { text: done('created', context), detail: isByDefault ? shapeText(first?.numPartitions, first?.replicationFactor) : '' };
   },
   CreatePartitionsRequest: ({ topics }, { say }) =>
-    listed(topics, ({ name, count }) => `topic ${say.topic(name)} to ${many(count, 'partition')}`),
+    shortList(topics, ({ name, count }) => `topic ${say.topic(name)} to ${many(count, 'partition')}`),
   CreatePartitionsResponse: (_, context) => done('done', context),
   ListPartitionReassignmentsResponse: ({ topics }, context) => (topics.length === 0 ? 'none in progress' : fieldsText(context)),
   DescribeLogDirsResponse({ results }, { say }) {
@@ -45,7 +45,7 @@ export const adminPhrases: Phrases = {
       const partitions = same.flatMap((topic) => topic.partitions);
       return { name, size: sumOf(partitions, ({ partitionSize }) => partitionSize), partitions: partitions.length };
     });
-    const detail = listed(
+    const detail = shortList(
       topics.sort((one, other) => other.size - one.size),
       ({ name, size, partitions }) => `${say.topic(name)} ${sizeText(size)} in ${many(partitions, 'partition')}`,
     );
@@ -57,29 +57,29 @@ export const adminPhrases: Phrases = {
   IncrementalAlterConfigsResponse: (_, context) => done('done', context),
 
   CreateAclsRequest: ({ creations }, { say }) =>
-    listed(creations, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.resourcePatternType, say), '; '),
+    shortList(creations, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.resourcePatternType, say), '; '),
   CreateAclsResponse: () => 'created',
-  DeleteAclsRequest: ({ filters }, context) => listed(filters, (filter) => aclFilterText(filter, context), '; '),
+  DeleteAclsRequest: ({ filters }, context) => shortList(filters, (filter) => aclFilterText(filter, context), '; '),
   DeleteAclsResponse({ filterResults }, { say }) {
     const acls = filterResults.flatMap(({ matchingAcls }) => matchingAcls);
-    const detail = listed(acls, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.patternType, say), '; ');
+    const detail = shortList(acls, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.patternType, say), '; ');
     return { text: `deleted ${many(acls.length, 'ACL')}`, detail };
   },
   DescribeAclsRequest: aclFilterText,
   DescribeAclsResponse({ resources }, { say }) {
     const acls = resources.flatMap((on) => on.acls.map((acl) => ({ acl, on })));
-    const detail = listed(acls, ({ acl, on }) => aclText(acl, on.resourceType, on.resourceName, on.patternType, say), '; ');
+    const detail = shortList(acls, ({ acl, on }) => aclText(acl, on.resourceType, on.resourceName, on.patternType, say), '; ');
     return { text: many(acls.length, 'ACL'), detail };
   },
 
-  AlterClientQuotasRequest: ({ entries }, { say }) => listed(entries, ({ entity, ops }) => quotaText(entity, ops, say), '; '),
+  AlterClientQuotasRequest: ({ entries }, { say }) => shortList(entries, ({ entity, ops }) => quotaText(entity, ops, say), '; '),
   AlterClientQuotasResponse: (_, context) => done('done', context),
   DescribeClientQuotasRequest: ({ components }, { say }) =>
-    listed(components, ({ entityType, matchType, match }) =>
+    shortList(components, ({ entityType, matchType, match }) =>
       matchType === MATCH_ANY ? `any ${term(entityType)}` : entityText(entityType, match, say),
     ) || 'all quotas',
   DescribeClientQuotasResponse: ({ entries }, { say }) =>
-    listed(entries ?? [], ({ entity, values }) => quotaText(entity, values, say), '; ') || 'no quotas',
+    shortList(entries ?? [], ({ entity, values }) => quotaText(entity, values, say), '; ') || 'no quotas',
 };
 
 function requestOf({ decoded }: Context) {
@@ -140,8 +140,8 @@ function quotaText(
   values: readonly { key: string; value: number; remove?: boolean }[],
   say: NameFormatter,
 ): string {
-  const who = listed(entity, ({ entityType, entityName }) => entityText(entityType, entityName, say), ' with ');
-  return `${who}: ${listed(values, ({ key, value, remove }) => (remove ? `remove ${term(key)}` : `${term(key)}=${value}`))}`;
+  const who = shortList(entity, ({ entityType, entityName }) => entityText(entityType, entityName, say), ' with ');
+  return `${who}: ${shortList(values, ({ key, value, remove }) => (remove ? `remove ${term(key)}` : `${term(key)}=${value}`))}`;
 }
 
 function entityText(type: string, name: string | null, say: NameFormatter): string {

@@ -14,7 +14,7 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk
 import { type OtherEntry, originOf } from '../protocol/schema/config-verdicts.ts';
 import { codeName, configOperations, configSources } from '../protocol/schema/enums.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
-import { clauses, joined, LISTED, listed, type NameFormatter, term } from './words.ts';
+import { clauses, joined, LISTED, type NameFormatter, shortList, term } from './words.ts';
 
 interface WrittenConfig {
   readonly name: string;
@@ -37,7 +37,7 @@ function alteredText(
     ({ resourceType: type, resourceName: name, configs }) =>
       `${nameOf({ type, name }, context.say)}: ${writtenText(type, configs, context) || 'no configs'}`,
   );
-  return listed(texts, String, '; ');
+  return shortList(texts, String, '; ');
 }
 
 /**
@@ -58,7 +58,7 @@ export function writtenText(type: number, all: readonly WrittenConfig[], context
     );
   };
   return clauses(
-    listed(configs, textOf, ', ', LISTED_CONFIGS),
+    shortList(configs, textOf, ', ', LISTED_CONFIGS),
     configs.length < all.length && `delete ${counted(all.length - configs.length, 'key')}`,
   );
 }
@@ -118,7 +118,7 @@ function keysText(resource: number, context: Context): string {
   if (count === 0) return ', an empty list of keys';
   if (keys.length === 0) return `: ${counted(count, 'key')}, ${absence(context)}`;
   const missing = count - keys.length;
-  return `: ${clauses(listed(keys, keyText, ', ', LISTED_CONFIGS), missing > 0 && `${missing} more ${absence(context)}`)}`;
+  return `: ${clauses(shortList(keys, keyText, ', ', LISTED_CONFIGS), missing > 0 && `${missing} more ${absence(context)}`)}`;
 }
 
 /**
@@ -173,9 +173,9 @@ function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number
     joined(
       ' ',
       sourceWord(type, same[0], otherEntry),
-      listed(same, (config) => settingText(config, context), ', ', LISTED_CONFIGS),
+      shortList(same, (config) => settingText(config, context), ', ', LISTED_CONFIGS),
     );
-  return listed(
+  return shortList(
     grouped(notable, (config) => sourceWord(type, config, otherEntry)),
     sourceText,
     '; ',

@@ -13,12 +13,12 @@ import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../protocol/schema/a
 import { codeName } from '../protocol/schema/enums.ts';
 import { adminPhrases } from './admin.ts';
 import { configPhrases, describedConfigsPhrase, requestedConfigsPhrase } from './configs.ts';
-import type { Context, Description, Phrase, Phrases, TopicState } from './description.ts';
+import type { Context, ExchangePhrases, Phrase, Phrases, TopicState } from './description.ts';
 import { errorsPhrase, fieldsText } from './fields.ts';
 import { groupPhrases } from './groups.ts';
 import { metadataPhrases } from './metadata.ts';
 import { offsetPhrases } from './offsets.ts';
-import { type Peer, Repeats } from './repeats.ts';
+import { type Peer, RecordRepeats } from './repeats.ts';
 import { sessionPhrases } from './sessions.ts';
 import { type Outlines, type Transfer, transferOf } from './transfer.ts';
 import { transferPhrase, transferRequest } from './transfer-text.ts';
@@ -40,7 +40,7 @@ export class Describer {
   readonly #say: NameFormatter;
   readonly #showSecrets: boolean;
   readonly #peers = new WeakMap<KafkaConnection, Peer>();
-  readonly #repeats = new Repeats();
+  readonly #repeats = new RecordRepeats();
   /** The topic states of a large cluster need the whole memory limit. */
   readonly #topicStates = Recent.ofBytes<TopicState>(1);
   readonly #writtenKeys = Recent.ofBytes<true>();
@@ -61,7 +61,7 @@ export class Describer {
     return transfer;
   }
 
-  describe(decoded: DecodedExchange, transfer = this.transfer(decoded), clientKey?: string): Description {
+  describe(decoded: DecodedExchange, transfer = this.transfer(decoded), clientKey?: string): ExchangePhrases {
     const { exchange, forwarded, reason } = decoded;
     const peer = this.#peerOf(exchange, clientKey);
     const api = forwarded === null ? codeName(apiNames, exchange.apiKey) : `Envelope: ${codeName(apiNames, forwarded.apiKey)}`;

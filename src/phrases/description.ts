@@ -19,7 +19,7 @@ export interface Phrase {
   readonly lacksOffset?: boolean;
 }
 
-export interface Description {
+export interface ExchangePhrases {
   /** `Produce`, `Envelope: CreateTopics` */
   readonly api: string;
   readonly request: Phrase;
@@ -67,6 +67,6 @@ export function phraseText({ text, detail }: Phrase): string {
 }
 
 /** The API name and the request's phrase. The name DescribeConfigs is left out, since it is the default API of lines and trees. */
-export function askedText({ api, request }: Description, text = request.text): string {
+export function askedText({ api, request }: ExchangePhrases, text = request.text): string {
   return api === 'DescribeConfigs' ? text : joined(' ', api, text);
 }

@@ -11,7 +11,7 @@ import { codeName } from '../protocol/schema/enums.ts';
 import { errorNames, UNSUPPORTED_VERSION } from '../protocol/schema/error-codes.ts';
 import { Kind } from '../protocol/schema/plan.ts';
 import type { Context, Phrase } from './description.ts';
-import { clauses, joined, LISTED, listed, type NameFormatter, partitionsText } from './words.ts';
+import { clauses, joined, LISTED, type NameFormatter, partitionsText, shortList } from './words.ts';
 
 // Generic phrases for any message, built from the roles and values of its fields.
 
@@ -31,13 +31,13 @@ export function subjectText({ message, say }: Context): string {
     return resource.name !== '' || !ids.has(struct);
   });
   const kinds = grouped(others, ({ resource }) => resource.typeName).map(
-    (same) => `${plural(same.length, plainName(same[0].resource.typeName))} ${listed(same, ({ resource }) => say.name(resource))}`,
+    (same) => `${plural(same.length, plainName(same[0].resource.typeName))} ${shortList(same, ({ resource }) => say.name(resource))}`,
   );
-  return joined(' ', listed(kinds), partsText(places, say));
+  return joined(' ', shortList(kinds), partsText(places, say));
 }
 
 function partsText(parts: readonly Part[], say: NameFormatter): string {
-  return listed(
+  return shortList(
     grouped(parts, ({ resource }) => resource?.name),
     (same) => {
       const [{ resource, partition }] = same;
@@ -94,7 +94,12 @@ function valueText(message: Decoded, field: number, say: NameFormatter): string 
   if (kind === Kind.bool) return aux === 0 && message.plan.side === 'request' ? '' : String(aux !== 0);
   if (kind === Kind.string) return say.value('text', textAt(message, field) ?? '');
   if (kind === Kind.array)
-    return listed([...childEntries(message, field)].map((each) => valueText(message, each, say)).filter(Boolean), String, ',', 2 * LISTED);
+    return shortList(
+      [...childEntries(message, field)].map((each) => valueText(message, each, say)).filter(Boolean),
+      String,
+      ',',
+      2 * LISTED,
+    );
   if (kind === Kind.float64) return String(float64At(message, field));
   if (kind === Kind.int64) return integerAt(message, field) === -1 ? '' : String(integerAt(message, field));
   return kind < Kind.int64 ? (names?.get(aux) ?? String(aux)) : '';
@@ -111,11 +116,11 @@ export function errorsPhrase({ decoded, message, say }: Context): Phrase | null 
   if (failures[0] === undefined) return null;
   if (message.plan.apiKey === DESCRIBE_CONFIGS && results.length > 1) {
     const refused = failures.flat();
-    const names = listed(failures, ([{ code }]) => codeName(errorNames, code));
+    const names = shortList(failures, ([{ code }]) => codeName(errorNames, code));
     return { text: `${refused.length} of ${results.length} refused: ${names}`, detail: partsText(refused, say) };
   }
   const isOfAll = failures.length === 1 && !results.some(({ code, resource }) => code === 0 && resource !== null);
-  const text = listed(failures, (same) => joined(': ', !isOfAll && partsText(same, say), codeName(errorNames, same[0].code)), '; ');
+  const text = shortList(failures, (same) => joined(': ', !isOfAll && partsText(same, say), codeName(errorNames, same[0].code)), '; ');
   const [words = NO_ENTRY] = fieldsNamed(message, failures[0][0].struct, ['errorMessage', 'batchIndexErrorMessage']);
   if (failures[0][0].code === UNSUPPORTED_VERSION && words === NO_ENTRY) return { text, detail: `v${decoded.exchange.apiVersion}` };
   return { text, detail: say.value('text', textAt(message, words) ?? '') };

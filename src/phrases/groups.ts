@@ -2,7 +2,7 @@ import { durationText, many } from '../base/text/quantities.ts';
 import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
 import { codeName, streamsStatuses } from '../protocol/schema/enums.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
-import { clauses, joined, listed, partitionsText, term } from './words.ts';
+import { clauses, joined, partitionsText, shortList, term } from './words.ts';
 
 /** The assignors that ship with Kafka and its clients. Any other name may identify an application, so `--redact` hides it. */
 const STOCK_ASSIGNOR = /^(range|roundrobin|RoundRobinAssigner|sticky|cooperative-sticky|stream|uniform|default|compatible|sessioned)$/;
@@ -19,7 +19,7 @@ export const groupPhrases: Phrases = {
       text: clauses(say.group(groupId), topics && `subscribes to ${say.topics(topics) || 'nothing'}`),
       detail: clauses(
         protocolType !== 'consumer' && `protocol ${term(protocolType)}`,
-        listed(protocols, ({ name }) => assignorText(name, context), ' or '),
+        shortList(protocols, ({ name }) => assignorText(name, context), ' or '),
         `session timeout ${durationText(sessionTimeoutMs)}`,
         groupInstanceId && `instance ${say.value('text', groupInstanceId)}`,
         reason && !reason.startsWith('need to re-join with the given member-id') && `reason: ${say.value('text', reason)}`,
@@ -36,7 +36,7 @@ export const groupPhrases: Phrases = {
   }),
   SyncGroupRequest({ groupId, assignments }, context) {
     const share = (each: (typeof assignments)[number]) => `${assignmentText(each, context)} to ${memberText(each.memberId, context)}`;
-    return { text: context.say.group(groupId), detail: assignments.length > 1 ? `assigns ${listed(assignments, share, '; ')}` : '' };
+    return { text: context.say.group(groupId), detail: assignments.length > 1 ? `assigns ${shortList(assignments, share, '; ')}` : '' };
   },
   SyncGroupResponse: (body, context) => `assigned ${assignmentText(body, context)}`,
   HeartbeatRequest: ({ groupId, generationId }, { say }) => `${say.group(groupId)}, generation ${generationId}`,
@@ -54,11 +54,11 @@ export const groupPhrases: Phrases = {
   StreamsGroupHeartbeatResponse({ memberEpoch, activeTasks, status }, { say }) {
     if (memberEpoch < 0) return 'left';
     const filled = activeTasks?.filter(({ partitions }) => partitions.length > 0) ?? null;
-    const tasks = filled && listed(filled, (task) => partitionsText(say.value('text', task.subtopologyId), task.partitions));
-    const statuses = listed(status ?? [], ({ statusCode }) => codeName(streamsStatuses, statusCode));
+    const tasks = filled && shortList(filled, (task) => partitionsText(say.value('text', task.subtopologyId), task.partitions));
+    const statuses = shortList(status ?? [], ({ statusCode }) => codeName(streamsStatuses, statusCode));
     return {
       text: clauses(`epoch ${memberEpoch}`, tasks !== null && `assigned ${tasks ? `tasks ${tasks}` : 'nothing'}`, statuses),
-      detail: listed(status ?? [], ({ statusDetail }) => say.value('text', statusDetail)),
+      detail: shortList(status ?? [], ({ statusDetail }) => say.value('text', statusDetail)),
       isChange: tasks !== null,
     };
   },
@@ -79,7 +79,7 @@ function assignmentText(holder: { assignment: Buffer }, context: Context): strin
   const topics = embedded<'ConsumerProtocolAssignment'>(entryOf(holder, 'assignment'), context)?.assignedPartitions;
   if (topics === undefined && holder.assignment.length > 0) return `<${many(holder.assignment.length, 'byte')}>`;
   const filled = topics?.filter(({ partitions }) => partitions.length > 0) ?? [];
-  return listed(filled, ({ topic, partitions }) => partitionsText(context.say.topic(topic), partitions)) || 'nothing';
+  return shortList(filled, ({ topic, partitions }) => partitionsText(context.say.topic(topic), partitions)) || 'nothing';
 }
 
 function assignorText(name: string, { say }: Context): string {
@@ -114,11 +114,11 @@ function epochPhrase({ memberEpoch, assignment }: Bodies['ShareGroupHeartbeatRes
 
 function ownedText(topics: readonly { topicId: string; partitions: number[] }[], { say }: Context): string {
   const filled = topics.filter(({ partitions }) => partitions.length > 0);
-  return listed(filled, ({ topicId, partitions }) => partitionsText(say.topic(topicId, true), partitions)) || 'nothing';
+  return shortList(filled, ({ topicId, partitions }) => partitionsText(say.topic(topicId, true), partitions)) || 'nothing';
 }
 
 function statesText({ groups }: { groups: { groupId: string; groupState: string; members: unknown[] }[] }, { say }: Context): string {
   const stateText = ({ groupId, groupState, members }: (typeof groups)[number]) =>
     joined(': ', groups.length > 1 && say.value('group', groupId), `${term(groupState)}, ${many(members.length, 'member')}`);
-  return listed(groups.map(stateText).sort(), String, '; ') || 'no groups';
+  return shortList(groups.map(stateText).sort(), String, '; ') || 'no groups';
 }

@@ -5,7 +5,7 @@ import { Word } from '../protocol/decode/decoded.ts';
 import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
 import type { Context, PartitionState, Phrase, Phrases, TopicState } from './description.ts';
 import { subjectText } from './fields.ts';
-import { clauses, joined, LISTED, listed, type NameFormatter, numbersText, partitionsText } from './words.ts';
+import { clauses, joined, LISTED, type NameFormatter, numbersText, partitionsText, shortList } from './words.ts';
 
 type Topic = Bodies['MetadataResponse']['topics'][number];
 
@@ -46,7 +46,7 @@ export const metadataPhrases: Phrases = {
         return `${say.topic(topicName ?? topicId, topicName === undefined)}-${partitionIndex}: ISR ${isr}`;
       }),
     );
-    return listed(changes, String, '; ');
+    return shortList(changes, String, '; ');
   },
   LeaderAndIsrRequest: leadersText,
   UpdateMetadataRequest: (body, context) => ({
@@ -71,7 +71,7 @@ function leadersText(
   ];
   const textOf = ({ topicName, state: { partitionIndex, leader, isr } }: (typeof states)[number]) =>
     `${say.topic(topicName)}-${partitionIndex}: leader ${leaderText(leader)}, ISR ${numbersText(isr) || 'empty'}`;
-  return listed(states, textOf, '; ');
+  return shortList(states, textOf, '; ');
 }
 
 function leaderText(leader: number): string {
@@ -88,7 +88,7 @@ function brokersText(brokers: readonly { nodeId: number; host: string; port: num
   const where =
     byAddress.length > LISTED
       ? ids(brokers)
-      : listed(byAddress, (same) => `${ids(same)} at ${say.value('host', same[0].host)}:${same[0].port}`);
+      : shortList(byAddress, (same) => `${ids(same)} at ${say.value('host', same[0].host)}:${same[0].port}`);
   return where === '' ? 'no brokers' : `${plural(new Set(brokers.map(({ nodeId }) => nodeId)).size, 'broker')} ${where}`;
 }
 
@@ -117,7 +117,7 @@ function topicsPhrase(topics: readonly Topic[], cluster: string | null | undefin
     topicStates.set(key, state, state.partitions.length * PARTITION_BYTES);
     if (before !== undefined) for (const change of changesOf(say.topic(name), before, state)) changes.push(change);
   }
-  if (changes.length > 0) return { text: listed(changes, String, '; '), isChange: true };
+  if (changes.length > 0) return { text: shortList(changes, String, '; '), isChange: true };
   return { text: clauses(topics.length !== 1 && many(topics.length, 'topic'), stateText(all)) };
 }
 
@@ -126,7 +126,7 @@ function partitionStates({ partitions }: Topic): PartitionState[] {
     index: partitionIndex,
     leader: leaderId,
     isr:
-      listed(
+      shortList(
         isrNodes.sort((a, b) => a - b),
         String,
         ',',

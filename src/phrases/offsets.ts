@@ -7,7 +7,7 @@ import { auxAt, fieldsNamed, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts
 import { Kind } from '../protocol/schema/plan.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
-import { clauses, dateText, joined, listed, partitionsText } from './words.ts';
+import { clauses, dateText, joined, partitionsText, shortList } from './words.ts';
 
 /** The names of the special timestamps -1, -2 and so on (`ListOffsetsRequest.java`). */
 const TIMES = ['latest', 'earliest', 'max timestamp', 'earliest local', 'latest tiered', 'earliest pending upload'];
@@ -32,7 +32,7 @@ export const offsetPhrases: Phrases = {
         }),
       ),
     );
-    return listed(texts, String, '; ') || 'no partitions';
+    return shortList(texts, String, '; ') || 'no partitions';
   },
   DeleteRecordsRequest: (_, context) =>
     valuesPhrase(context, ['offset'], (offset) => `before ${offset < 0 ? 'the high watermark' : `@${offset}`}`),
@@ -62,7 +62,7 @@ function valuesPhrase(
   const [only, other] = alike;
   const isOfAllAsked = request !== null && message !== request && mentionsOf(request).partitions.length === values.length;
   if (only !== undefined && other === undefined && isOfAllAsked) return { text: textOf(only[0].value), lacksOffset: only[0].value < 0 };
-  const text = listed(alike, (same) =>
+  const text = shortList(alike, (same) =>
     joined(
       ' ',
       partitionsText(

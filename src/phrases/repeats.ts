@@ -27,7 +27,7 @@ interface Delivered {
 const PEER_BYTES = 300;
 
 /** Detects records that are fetched or produced again, and commits that move an offset backwards. */
-export class Repeats {
+export class RecordRepeats {
   readonly #delivered = Recent.ofBytes<Delivered>();
   readonly #commits = Recent.ofBytes<number>();
   readonly #resends = new Resends();

@@ -1,14 +1,14 @@
 import { durationText } from '../base/text/quantities.ts';
 import type { Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
-import { clauses, joined, listed, term } from './words.ts';
+import { clauses, joined, shortList, term } from './words.ts';
 
 /** Phrases for handshakes, logins and transactions. */
 export const sessionPhrases: Phrases = {
   ApiVersionsRequest: ({ clientSoftwareName, clientSoftwareVersion }) => term(joined(' ', clientSoftwareName, clientSoftwareVersion)),
   ApiVersionsResponse: ({ apiKeys }) => `${apiKeys.length} APIs`,
   SaslHandshakeRequest: ({ mechanism }) => term(mechanism),
-  SaslHandshakeResponse: ({ mechanisms }) => `offers ${listed(mechanisms, term) || 'no mechanism'}`,
+  SaslHandshakeResponse: ({ mechanisms }) => `offers ${shortList(mechanisms, term) || 'no mechanism'}`,
   SaslAuthenticateRequest: (_, { decoded: { sasl }, say }) =>
     joined(' ', term(sasl?.mechanism ?? ''), sasl?.user && `user ${say.value('user', sasl.user)}`),
   SaslAuthenticateResponse({ authBytes, sessionLifetimeMs = 0 }, { decoded: { sasl } }) {

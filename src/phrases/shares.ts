@@ -8,7 +8,7 @@ import {
   type ShareTransfer,
   sizeOf,
 } from '../protocol/decode/shares.ts';
-import { clauses, listed } from './words.ts';
+import { clauses, shortList } from './words.ts';
 
 /** By acknowledge type. Gaps are left out, since the application never sees them. */
 const VERBS = { gap: null, accepted: 'accepts', released: 'releases', rejected: 'rejects', renewed: 'renews' };
@@ -51,7 +51,7 @@ export class ShareActivity {
     const acknowledgements = ACKNOWLEDGEMENTS.map((type) => {
       if (VERBS[type] === null || this.#counts[type] === 0) return null;
       const ranges = this.#ranges?.filter((range) => range.type === type);
-      return `${VERBS[type]} ${ranges ? `@${listed(ranges, rangeText, ',')}` : countText(this.#counts[type])}`;
+      return `${VERBS[type]} ${ranges ? `@${shortList(ranges, rangeText, ',')}` : countText(this.#counts[type])}`;
     });
     return clauses(...acknowledgements, this.#closesSession && 'closes its session');
   }

@@ -3,7 +3,7 @@ import { bytesText, countText, durationText, many } from '../base/text/quantitie
 import type { Phrase } from './description.ts';
 import { rangeText } from './shares.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
-import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
+import { clauses, dateText, joined, LISTED, partitionsText, shortList } from './words.ts';
 
 const DAY_MILLIS = 86_400_000;
 
@@ -76,7 +76,7 @@ function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean)
   const [part] = parts;
   if (part === undefined || sumOf(parts, ({ length }) => length) > LISTED) return 'written';
   if (isNamed) return listedParts(parts, (each) => `${nameOf(each)} ${offsetsText(each, rangeText)}`);
-  return `${part.length > 1 || part[0].next > part[0].first + 1 ? 'offsets' : 'offset'} ${listed(part, rangeText)}`;
+  return `${part.length > 1 || part[0].next > part[0].first + 1 ? 'offsets' : 'offset'} ${shortList(part, rangeText)}`;
 }
 
 export function hasRecords({ bytes, isUncounted }: PartitionTransfer): boolean {
@@ -107,7 +107,7 @@ function compare(one: PartitionTransfer, other: PartitionTransfer): number {
 }
 
 function listedParts(parts: readonly Part[], textOf: (part: Part) => string): string {
-  return listed(parts, textOf, parts.some(({ length }) => length > 1) ? '; ' : ', ');
+  return shortList(parts, textOf, parts.some(({ length }) => length > 1) ? '; ' : ', ');
 }
 
 function nameOf(part: Part): string {

@@ -30,7 +30,7 @@ export class NameFormatter {
   }
 
   topics(names: readonly string[]): string {
-    return listed(names, (name) => this.topic(name));
+    return shortList(names, (name) => this.topic(name));
   }
 
   group(id: string): string {
@@ -56,7 +56,7 @@ export function term(text: string): string {
 }
 
 /** `a, b, c +4` */
-export function listed<Item>(items: readonly Item[], textOf: (item: Item) => string = String, separator = ', ', most = LISTED): string {
+export function shortList<Item>(items: readonly Item[], textOf: (item: Item) => string = String, separator = ', ', most = LISTED): string {
   let text = '';
   for (let at = 0; at < items.length && at < most; at++) text += (at === 0 ? '' : separator) + textOf(items[at] as Item);
   return items.length > most ? `${text} +${items.length - most}` : text;
@@ -81,7 +81,7 @@ export function numbersText(numbers: Iterable<number>): string {
     if (range?.[1] === number - 1) range[1] = number;
     else ranges.push([number, number]);
   }
-  return listed(
+  return shortList(
     ranges,
     ([first, last]) => (first === last ? `${first}` : `${first}${last === first + 1 ? ',' : '-'}${last}`),
     ',',

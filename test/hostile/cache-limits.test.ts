@@ -2,7 +2,7 @@ import test from 'ava';
 import { MemoryLimit } from '../../src/configs/recent/memory-limit.ts';
 import { ClusterIds } from '../../src/dissection/cluster-ids.ts';
 import { MAX_CLUSTER_ADDRESSES, MAX_MEMO_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
-import { Repeats } from '../../src/output/exchanges/repeats.ts';
+import { PrintedExchanges } from '../../src/output/exchanges/repeats.ts';
 import { FrameMemo } from '../../src/protocol/decode/frame-memo.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
@@ -27,7 +27,7 @@ test('decoded frames are forgotten before they exceed MAX_MEMO_BYTES', (t) => {
 });
 
 test('beyond MAX_REPEAT_BYTES a repeated exchange counts as new', (t) => {
-  const repeats = new Repeats(false, new MemoryLimit(MAX_REPEAT_BYTES));
+  const repeats = new PrintedExchanges(false, new MemoryLimit(MAX_REPEAT_BYTES));
   const value = 'v'.repeat(30_000);
   // Equal values are stored once, so each topic has its own.
   const isRemembered = (index: number) => {

@@ -1,4 +1,4 @@
-import { type Description, isBlank, SECTION_ROWS } from '../../src/contract/description.ts';
+import { type DescribePage, isBlank, SECTION_ROWS } from '../../src/contract/description.ts';
 import { messageText } from '../../src/contract/message.ts';
 import { type SubjectPage, unlinked } from '../../src/contract/overview.ts';
 import type { FilterOptions } from '../../src/filters/filter-options.ts';
@@ -8,7 +8,7 @@ import { pageClock } from '../../src/output/page/page-data.ts';
 import { safeText } from '../../src/output/safe-text.ts';
 
 /** A page as lines of text, without the counts of keys, which a report lacks. */
-function linesOf<Text extends readonly unknown[]>(page: Omit<Description<Text>, 'related'>, textOf: (text: Text) => string): string[] {
+function linesOf<Text extends readonly unknown[]>(page: Omit<DescribePage<Text>, 'related'>, textOf: (text: Text) => string): string[] {
   const sections = page.sections.filter(
     (section) => section.title !== 'Keys and values' && (section.absent !== undefined || !isBlank(section)),
   );

@@ -3,10 +3,10 @@ import {
   type ConfigChange,
   type ConfigResource,
   type ConfigWrite,
-  type Description,
   LOOK_BACK,
   type LogRecord,
   type MetadataLog,
+  type ResourceDescription,
 } from '../../configs/facts.ts';
 import { ConfigHistory, type DatedValue } from '../../configs/history.ts';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../limits.ts';
@@ -59,7 +59,7 @@ export class Configs {
    */
   described(
     named: Resource,
-    { configs, isComplete, absentKeys }: Pick<Description, 'configs' | 'isComplete' | 'absentKeys'>,
+    { configs, isComplete, absentKeys }: Pick<ResourceDescription, 'configs' | 'isComplete' | 'absentKeys'>,
     origin: Origin,
     mayExtend: (at: PacketPosition) => boolean,
   ): void {
@@ -234,8 +234,8 @@ export class Configs {
 }
 
 /** Whether two results differ in a key that both have, or in whether a key is listed. */
-function contradicts(one: Description, other: Description): boolean {
-  const lacks = ({ configs, isComplete, absentKeys }: Description, { configs: listed }: Description) =>
+function contradicts(one: ResourceDescription, other: ResourceDescription): boolean {
+  const lacks = ({ configs, isComplete, absentKeys }: ResourceDescription, { configs: listed }: ResourceDescription) =>
     absentKeys.some((key) => listed.get(key)) || (isComplete && configs !== listed && listed.entries.some(({ key }) => !configs.get(key)));
   return Boolean(one.configs.conflicts(other.configs) || lacks(one, other) || lacks(other, one));
 }

@@ -10,10 +10,10 @@ import { Traffic } from './traffic.ts';
  * The stores that hold sums or latest values, from which no exchange can be taken out afterwards. The model has them for all exchanges. A
  * filter needs its own, in which the matching exchanges are counted a second time.
  */
-export type Counts = Pick<Cluster, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;
+export type CountingStores = Pick<Cluster, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;
 
 /** Counts for a filter. They use the model's brokers and topics, and have their own limits. */
-export function emptyCounts(cluster: Cluster): Counts {
+export function emptyCounts(cluster: Cluster): CountingStores {
   const { brokers, topics } = cluster;
   const limits = new Limits();
   limits.priorityOf = (entry) => cluster.limits.priorityOf(entry);

@@ -1,5 +1,5 @@
 import { grouped } from '../../base/collections.ts';
-import { type ConfigChange, type ConfigResource, type Description, type LogRecord, mayHaveEffect } from '../../configs/facts.ts';
+import { type ConfigChange, type ConfigResource, type LogRecord, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
 import type { ConfigHistory } from '../../configs/history.ts';
 import { changingKeys, inLogOrder } from '../../configs/replay.ts';
 import { isSecretEntry } from '../../configs/secret-classifier.ts';
@@ -28,7 +28,7 @@ const UNKNOWN_SOURCE = 0;
 /** The configs of one resource as reported by one broker, or by the metadata log. */
 interface View {
   readonly resource: ConfigResource;
-  readonly facts: readonly [Description, ...Description[]] | readonly [LogRecord, ...LogRecord[]];
+  readonly facts: readonly [ResourceDescription, ...ResourceDescription[]] | readonly [LogRecord, ...LogRecord[]];
   /** The runs of equal values, by their first packet. Cached only for views with many runs; the others compute it again, to save memory. */
   starts: Map<PacketPosition, Start[]> | null;
 }
@@ -161,7 +161,7 @@ function rowsOf(
 ): (ValueRow | ChangeRow)[] {
   const { entry } = run;
   const log = isOfLog(facts) ? facts[0].log : null;
-  const { server } = log ?? (facts[0] as Description);
+  const { server } = log ?? (facts[0] as ResourceDescription);
   const { name, clusterId }: Pick<BrokerIdentity, 'name' | 'clusterId'> = log ? { ...log, name: METADATA_LOG } : history.servers.of(server);
   const members = { broker: name, ...resourceMembers(resource), key: entry.key, ...(clusterId === null ? {} : { clusterId }) };
   const shown = (each: Run) => sourced(resource.type, each.entry, isSecretEntry(each.entry) && !options.showSecrets) as SourcedValue;

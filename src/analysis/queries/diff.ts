@@ -1,6 +1,6 @@
 import { grouped, unique } from '../../base/collections.ts';
 import type { ConfigEntry } from '../../configs/config-set.ts';
-import { type ConfigChange, type ConfigResource, type Description, mayHaveEffect } from '../../configs/facts.ts';
+import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
 import { isSecretEntry } from '../../configs/secret-classifier.ts';
 import { ownSource } from '../../configs/values.ts';
 import { allDescriptions } from '../../configs/writes.ts';
@@ -76,7 +76,7 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
     shared++;
     const names = rightName === null ? {} : { [resource.type === TOPIC ? 'topics' : 'brokers']: [resource.name, other.name] };
     const [ofLeft, ofRight] = [descriptionsOf(left, resource), descriptionsOf(right, other)];
-    const { configs } = ofLeft[0] as Description;
+    const { configs } = ofLeft[0] as ResourceDescription;
     if ([...ofLeft, ...ofRight].every((description) => description.configs === configs)) {
       compared += configs.entries.filter(({ key }) => left.scope.hasKey(key)).length;
       continue;
@@ -124,7 +124,7 @@ export function qualifiedTopicNames(side: Side): string[] {
 }
 
 /** The descriptions of a resource that belong to a side, in the order of their last responses. */
-function descriptionsOf(side: Side, resource: ConfigResource): Description[] {
+function descriptionsOf(side: Side, resource: ConfigResource): ResourceDescription[] {
   const all = side.side.kind === 'topic' ? allDescriptions(resource) : resource.descriptions;
   const own = all.filter(({ server, last }) => side.scope.hasPacket(last) && includes(side, resource, server, last));
   return own.sort((one, other) => compareTimes(one.last, other.last));
@@ -141,16 +141,16 @@ function outdatedIn(side: Side): string[] {
   });
 }
 
-function clustersOf({ cluster }: Side, descriptions: readonly Description[]): number {
+function clustersOf({ cluster }: Side, descriptions: readonly ResourceDescription[]): number {
   return new Set(descriptions.map(({ server }) => cluster.configs.history.servers.clusterOf(server))).size;
 }
 
-function byBroker({ cluster }: Side, descriptions: readonly Description[]): Map<string, Snapshot> {
-  const idOf = ({ server }: Description) => cluster.configs.history.servers.of(server).id;
+function byBroker({ cluster }: Side, descriptions: readonly ResourceDescription[]): Map<string, Snapshot> {
+  const idOf = ({ server }: ResourceDescription) => cluster.configs.history.servers.of(server).id;
   return new Map(grouped(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(group)]));
 }
 
-function snapshotOf(descriptions: readonly Description[]): Snapshot {
+function snapshotOf(descriptions: readonly ResourceDescription[]): Snapshot {
   let configs = new Map<string, Seen>();
   for (const description of descriptions) {
     const before = configs;

@@ -21,7 +21,7 @@ import { exposuresOf } from '../inference/connections/exposures.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import type { Failure, NamedResource } from '../model/errors.ts';
 import type { ConfigClient, RequestCounts } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -61,7 +61,7 @@ function captureRow(cluster: Cluster, record: SummaryRecord, { totals }: Traffic
   return { type: 'capture', ...read, clusters, withoutBeginning, ...totals, ...(tlsUnanswered !== undefined && { tlsUnanswered }) };
 }
 
-function apiRows({ requests: { apis } }: Counts): ApiRow[] {
+function apiRows({ requests: { apis } }: CountingStores): ApiRow[] {
   return [...apis]
     .sort(([one], [other]) => one - other)
     .map(([apiKey, { requests, answered, errors, routineErrors, requestBytes, responseBytes, times, throttled }]) => ({
@@ -82,7 +82,7 @@ function apiRows({ requests: { apis } }: Counts): ApiRow[] {
 }
 
 /** One row for each client id. The busiest minute, and whether that is a storm, are those of one cluster, as in the finding. */
-function clientRows({ requests }: Counts, seconds: number | null, packets: PacketNames): ClientRow[] {
+function clientRows({ requests }: CountingStores, seconds: number | null, packets: PacketNames): ClientRow[] {
   const rows = Array.from(
     indexed(requests.configClients, ([clientId]) => clientId),
     ([clientId, entries]): ClientRow => {

@@ -1,5 +1,5 @@
 import { grouped } from '../../base/collections.ts';
-import type { ConfigResource, Description } from '../../configs/facts.ts';
+import type { ConfigResource, ResourceDescription } from '../../configs/facts.ts';
 import type { Moment } from '../../configs/level.ts';
 import type { Synonym } from '../../configs/synonyms.ts';
 import { fallbackKeys } from '../../configs/synonyms.ts';
@@ -27,7 +27,7 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
         );
         const chains = grouped(read, ({ server }) => servers.of(server).id).map((ofBroker) => ({
           server: ofBroker[0].server,
-          chain: chainOf(resource, key, ofBroker.at(-1) as Description, scope),
+          chain: chainOf(resource, key, ofBroker.at(-1) as ResourceDescription, scope),
         }));
         const agree = grouped(chains, ({ chain }) => chain).length === 1;
         for (const { server, chain } of agree ? chains.slice(0, 1) : chains) {
@@ -47,7 +47,7 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
 }
 
 /** The values that override each other at one broker, in order of precedence. */
-function chainOf(resource: ConfigResource, key: string, description: Description, scope: Scope): Synonym[] {
+function chainOf(resource: ConfigResource, key: string, description: ResourceDescription, scope: Scope): Synonym[] {
   const { history } = scope.cluster.configs;
   const isPast: Moment = (at) => scope.overlaps(at, null);
   const levels = history.levelsAt(description.server);

@@ -12,7 +12,7 @@ import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-c
 import { errorFacts, isRoutineError } from '../../protocol/schema/error-table.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import { type ErrorDetails, THROTTLED } from '../model/errors.ts';
 import { batchesOf } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -56,14 +56,14 @@ export const errors: Reader = {
   },
 };
 
-function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster, counts: Counts): void {
+function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster, counts: CountingStores): void {
   const { results } = mentionsOf(response);
   for (const { code, resource, partition } of results) if (code === 0) counts.errors.succeeded(exchange.origin, resource, partition);
   const failed = results.filter(({ code }) => code !== 0);
   if (hasError) readErrors(exchange, response, failed, cluster, counts);
 }
 
-function readThrottle({ origin }: ReadExchange, millis: number, counts: Counts): void {
+function readThrottle({ origin }: ReadExchange, millis: number, counts: CountingStores): void {
   const { throttled } = counts.requests.ofApi(origin.apiKey);
   throttled.responses++;
   throttled.maxMs = Math.max(throttled.maxMs, millis);
@@ -71,7 +71,7 @@ function readThrottle({ origin }: ReadExchange, millis: number, counts: Counts):
   failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
 }
 
-function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster, counts: Counts): void {
+function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster, counts: CountingStores): void {
   const { origin, decoded } = exchange;
   const { apiKey } = origin;
   const statistics = counts.requests.ofApi(apiKey);

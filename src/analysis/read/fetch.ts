@@ -4,7 +4,7 @@ import { skippedBatchesOf } from '../../protocol/decode/records/skipped-batches.
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { isSampled } from '../model/batch-names.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Fetched } from '../model/traffic-events.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
@@ -82,7 +82,7 @@ export const fetchedVolumes: Reader = {
   Fetch: (exchange, cluster, counts = cluster) => readFetch(exchange, cluster, counts, false),
 };
 
-function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, counts: Counts, withPositions: boolean): void {
+function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, counts: CountingStores, withPositions: boolean): void {
   const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
   const { traffic } = counts;
   if (request === null || decoded.isOfMetadataLog) return;
@@ -137,7 +137,7 @@ function readLosses(
 function readSkipped(
   { decoded, requestOutline }: ReadExchange<'Fetch'>,
   cluster: Cluster,
-  counts: Counts,
+  counts: CountingStores,
   data: PartitionOutline,
   flow: Flow,
   event: Fetched,

@@ -6,7 +6,7 @@ import { produces } from './produce.ts';
 import { requests } from './requests.ts';
 import { shareDeliveries } from './shares.ts';
 
-// With a filter, these readers see a matching exchange twice: first for the model, and then for a filter's `Counts` (model/counts.ts).
+// With a filter, these readers see a matching exchange twice: first for the model, and then for a filter's `CountingStores` (model/counts.ts).
 
 export const trafficCountReaders = {
   volumes: [produces, fetchedVolumes, shareDeliveries],

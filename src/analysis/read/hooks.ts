@@ -1,6 +1,6 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import { isMalformed, type Read, ReadExchange, type Reader } from './reader.ts';
 
 /**
@@ -14,11 +14,11 @@ export class Hooks {
   /** {@link byApi} as an array, which is faster to index. */
   readonly #readsByKey: (readonly Read[] | undefined)[] = [];
   readonly #cluster: Cluster;
-  readonly #counts: Counts;
+  readonly #counts: CountingStores;
   readonly #metadataLog: readonly Read[];
   readonly #readsOfMalformed: ReadonlySet<Read>;
 
-  constructor(readers: readonly Reader[], cluster: Cluster, counts: Counts = cluster) {
+  constructor(readers: readonly Reader[], cluster: Cluster, counts: CountingStores = cluster) {
     this.#cluster = cluster;
     this.#counts = counts;
     this.byApi = readsByApi(readers);

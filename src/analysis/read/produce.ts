@@ -1,7 +1,7 @@
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import { isSampled } from '../model/batch-names.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
@@ -18,7 +18,7 @@ export function readProduce(
   { origin, decoded, session, requestOutline: request, responseOutline: response }: ReadExchange<'Produce'>,
   cluster: Cluster,
   withVolumes: boolean,
-  counts: Counts = cluster,
+  counts: CountingStores = cluster,
 ): void {
   const { topics, producers, transactions } = cluster;
   const { traffic, errors } = counts;

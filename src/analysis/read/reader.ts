@@ -12,7 +12,7 @@ import { type Outline, outlineOf } from '../../protocol/decode/outline.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import type { Session } from './session.ts';
 
 /** `Produce`, `Metadata`, … */
@@ -64,7 +64,7 @@ type Messages = Pick<DecodedExchange, 'request' | 'response'>;
  * `counts` is given only to the readers of filtered-counts.ts, when they see an exchange a second time. They then write to `counts`, and
  * otherwise to the model's own counts.
  */
-export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster, counts?: Counts) => void;
+export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster, counts?: CountingStores) => void;
 
 /** Turns the exchanges of some APIs, in any version, into events of the model. `every` is called for the exchanges of all APIs. */
 export type Reader = { readonly [Name in Api]?: Read<Name> } & {
@@ -80,12 +80,12 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
     first: PacketPosition,
     session: Session,
     cluster: Cluster,
-    counts?: Counts,
+    counts?: CountingStores,
   ) => void;
   /**
    * Called when a request gets its response or is declared unanswered, even if it can't be decoded. Comes before the request's exchange.
    */
-  readonly call?: (call: Call, session: Session, cluster: Cluster, counts?: Counts) => void;
+  readonly call?: (call: Call, session: Session, cluster: Cluster, counts?: CountingStores) => void;
   /** Bytes of a connection are missing. */
   readonly gap?: (session: Session, cluster: Cluster) => void;
   /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */

@@ -3,7 +3,7 @@ import { copyPosition, isLater, nanosBetween } from '../../pipeline/capture/pack
 import type { Call } from '../../pipeline/kafka/exchange.ts';
 import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Counts } from '../model/counts.ts';
+import type { CountingStores } from '../model/counts.ts';
 import { countCall, versionKey } from '../model/requests.ts';
 import type { Reader } from './reader.ts';
 import type { Session } from './session.ts';
@@ -61,7 +61,7 @@ function brokerNanos(nanos: number, waitedNanos: number, travelMillis: number): 
   return nanos - Math.max(waitedNanos, Math.min(nanos, travelMillis * 1e6));
 }
 
-function countOldVersion(call: Call, session: Session, cluster: Cluster, counts: Counts): void {
+function countOldVersion(call: Call, session: Session, cluster: Cluster, counts: CountingStores): void {
   const { apiKey, apiVersion } = call;
   // A client that chose the broker's highest version will choose a higher one with a newer broker. Produce is an exception, because Kafka 4
   // lists versions of Produce that it rejects (KIP-896).

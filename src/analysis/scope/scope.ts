@@ -11,7 +11,7 @@ import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import { type CaptureState, Cluster } from '../model/cluster.ts';
-import { type Counts, emptyCounts } from '../model/counts.ts';
+import { type CountingStores, emptyCounts } from '../model/counts.ts';
 import { Matches } from './matches.ts';
 import { resourceOf } from './names.ts';
 
@@ -42,11 +42,11 @@ export class Scope {
   readonly cluster = new Cluster();
   readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
-    readonly requests: Counts;
+    readonly requests: CountingStores;
     /** Records and bytes of the exchanges that {@link exchanges} matches. */
-    readonly volumes: Counts;
+    readonly volumes: CountingStores;
     /** Watermarks and committed offsets of all exchanges before `--until`. */
-    readonly offsets: Counts;
+    readonly offsets: CountingStores;
   };
   readonly matches = new Matches(this.cluster.limits, this.cluster.brokers);
   /** The start of the request for each response that was not quick ({@link QUICK_MILLIS}). `--since` compares the times of requests. */

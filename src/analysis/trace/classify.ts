@@ -1,6 +1,6 @@
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { Describer } from '../../phrases/describer.ts';
-import { type Description, phraseText } from '../../phrases/description.ts';
+import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import { isMarked, type Outlines, type Transfer } from '../../phrases/transfer.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Reason } from '../../pipeline/kafka/exchange.ts';
@@ -77,14 +77,19 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
   };
 }
 
-function mergeKeyOf({ kind }: MergeRule, transfer: Transfer | null, description: Description | null): string {
+function mergeKeyOf({ kind }: MergeRule, transfer: Transfer | null, description: ExchangePhrases | null): string {
   if (transfer !== null)
     return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.overlap} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
   if (description === null || kind === 'routine' || kind === 'setup') return description?.api ?? '';
   return `${description.api} ${phraseText(description.request)} ${description.response.text}`;
 }
 
-function mergeRuleOf(decoded: DecodedExchange, errorCode: number, transfer: Transfer | null, description: Description | null): MergeRule {
+function mergeRuleOf(
+  decoded: DecodedExchange,
+  errorCode: number,
+  transfer: Transfer | null,
+  description: ExchangePhrases | null,
+): MergeRule {
   const { exchange, reason, forwarded } = decoded;
   const { apiKey } = forwarded ?? exchange;
   // Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it.
@@ -99,7 +104,7 @@ function mergeRuleOf(decoded: DecodedExchange, errorCode: number, transfer: Tran
   return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, description, decoded);
 }
 
-function mergeRuleOfApi(apiKey: number, { request, response, isBad }: Description, { exchange }: DecodedExchange): MergeRule {
+function mergeRuleOfApi(apiKey: number, { request, response, isBad }: ExchangePhrases, { exchange }: DecodedExchange): MergeRule {
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
   if (runApis.has(apiKey)) return mergeRules.run;
   const setupIf = (isSetup: boolean | undefined) => (isSetup && !isBad ? mergeRules.setup : mergeRules.background);

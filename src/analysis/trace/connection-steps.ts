@@ -1,6 +1,6 @@
 import { countText, durationText, many } from '../../base/text/quantities.ts';
 import { elapsed, isAfter } from '../../origin/instants.ts';
-import { joined, listed } from '../../phrases/words.ts';
+import { joined, shortList } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
@@ -67,7 +67,7 @@ export function connectEntry({ client, server, tls }: KafkaConnection, at: Packe
     { client, server, first: at, last: at },
     {
       notes: [software, tls?.version ?? ''].filter(Boolean),
-      text: (count, { notes }) => joined(' ', `opened ${connectionsText(count)}`, notes.length > 0 && `(${listed(notes)})`),
+      text: (count, { notes }) => joined(' ', `opened ${connectionsText(count)}`, notes.length > 0 && `(${shortList(notes)})`),
     },
   );
 }
@@ -111,7 +111,7 @@ export function closeEntry(
   const moment = pending ? `${waited < 0 ? 'before' : during} ${request}` : `after ${lastSeen}`;
   const verb = beganWithReset ? 'reset' : 'closed';
   const text: ConnectionEvent['text'] = (count, { notes, hasForeignResets }) => {
-    const when = count === 1 && waited >= 0 && !cutsResponse ? `${durationText(waited)} into ${request}` : listed(notes);
+    const when = count === 1 && waited >= 0 && !cutsResponse ? `${durationText(waited)} into ${request}` : shortList(notes);
     const who = beganWithReset && hasForeignResets ? `the ${by}'s side` : by;
     return `${who} ${verb} ${connectionsText(count)} ${when}`;
   };

@@ -1,6 +1,6 @@
 import { interned } from '../../base/collections.ts';
 import { elapsed, isAfter } from '../../origin/instants.ts';
-import { type Description, phraseText } from '../../phrases/description.ts';
+import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import { addTransfer } from '../../phrases/transfer.ts';
 import { hasRecords } from '../../phrases/transfer-text.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -166,7 +166,7 @@ function fold(step: Step, entry: Entry): number {
   return (itemsOf(step) - before) * ITEM_BYTES + (transfer === null && description !== null ? addDescription(step, description) : 0);
 }
 
-function addDescription(step: Step, description: Description): number {
+function addDescription(step: Step, description: ExchangePhrases): number {
   const { request, response } = description;
   const earlier = step.descriptions.get(request.text);
   step.descriptions.set(request.text, description);

@@ -1,10 +1,10 @@
 import { grouped } from '../../base/collections.ts';
 import { countText, durationText, many } from '../../base/text/quantities.ts';
 import { elapsed } from '../../origin/instants.ts';
-import { type Description, phraseText } from '../../phrases/description.ts';
+import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
 import { transferPhrase, transferRequest } from '../../phrases/transfer-text.ts';
-import { clauses, joined, listed } from '../../phrases/words.ts';
+import { clauses, joined, shortList } from '../../phrases/words.ts';
 import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { Member } from '../model/members.ts';
@@ -65,7 +65,7 @@ function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boole
   const shown = alike.slice(0, SHOWN_REQUESTS).map((same, index) => {
     const [{ response }] = same;
     const result = index > 0 && response.detail === alike[0]?.[0].response.detail ? response.text : phraseText(response);
-    const requests = listed(same, ({ request }: Description) => phraseText(request), ' | ', SHOWN_REQUESTS);
+    const requests = shortList(same, ({ request }: ExchangePhrases) => phraseText(request), ' | ', SHOWN_REQUESTS);
     return arrow(requests, joined(' ', hasVaried && 'last:', result, lacksOffsetAgain && response.lacksOffset && 'again'));
   });
   const others = alike.slice(SHOWN_REQUESTS).flat().length;

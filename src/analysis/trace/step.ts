@@ -1,5 +1,5 @@
 import type { StepRow } from '../../contract/step-row.ts';
-import type { Description } from '../../phrases/description.ts';
+import type { ExchangePhrases } from '../../phrases/description.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Aborts } from './aborts.ts';
@@ -67,7 +67,7 @@ export interface Entry {
   readonly aborts?: Aborts;
   readonly transfer: Transfer | null;
   /** Null for a transfer that succeeded. */
-  readonly description: Description | null;
+  readonly description: ExchangePhrases | null;
   readonly connectionEvent: ConnectionEvent | null;
 }
 
@@ -80,7 +80,7 @@ export interface Step {
   maxLatencyMillis: number | null;
   readonly servers: Set<string>;
   /** The last description of each distinct request. */
-  readonly descriptions: Map<string, Description>;
+  readonly descriptions: Map<string, ExchangePhrases>;
   readonly notes: Set<string>;
   /** Whether the same request got different responses. */
   hasVaried: boolean;

@@ -6,7 +6,7 @@ import type { Arguments, Command, Option, OptionTable } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, OPTIONS } from './commands.ts';
 import { normalizeOptions } from './spellings.ts';
 import { takeSubject } from './subject-words.ts';
-import { listed, misplacedFilter, missingValue, misspeltCommand, unknownChoice, unknownOption } from './suggestions.ts';
+import { misplacedFilter, missingValue, misspeltCommand, unknownChoice, unknownOption, wordList } from './suggestions.ts';
 
 /** What a command line asks for. */
 export type CommandLine =
@@ -95,7 +95,7 @@ function rewordYargsError(message: string, command: Command, words: readonly str
 
 function operandProblem({ name, operand }: Command, word: string): string | null {
   if (operand === undefined) return null;
-  const takes = listed(operand.choices ?? [operand.name], 'or');
+  const takes = wordList(operand.choices ?? [operand.name], 'or');
   if (word === '') return `${name} needs ${takes} behind it`;
   return operand.choices?.includes(word) === false ? `${name} takes ${takes}, not ${word}` : null;
 }

@@ -1,7 +1,7 @@
 import { wrapText } from '../../output/wrap.ts';
 import { type Command, OPTION_GROUPS, type Option } from './command.ts';
 import { DEFAULT_COMMAND, NAMED_COMMANDS } from './commands.ts';
-import { listed } from './suggestions.ts';
+import { wordList } from './suggestions.ts';
 
 const COLUMNS = 80;
 /** Where the descriptions of options and commands begin. */
@@ -54,7 +54,7 @@ export function valueSyntax({ valueName, requiresArg }: Option): string {
 
 /** The option's description, followed by its choices if it has any. */
 export function optionDescription({ describe, valueName, choices }: Option): string {
-  return choices === undefined ? describe : `${describe}. ${valueName} is ${listed(choices, 'or')}`;
+  return choices === undefined ? describe : `${describe}. ${valueName} is ${wordList(choices, 'or')}`;
 }
 
 function optionEntry([name, option]: [string, Option]): string {

@@ -27,7 +27,7 @@ const CAPTURE_FILTER = /^(?:not|port|portrange|host|net|src|dst|tcp|udp|ip|ip6|e
 export function unknownOption(name: string, command: Command, words: readonly string[]): string {
   const dashed = `${name.length === 1 ? '-' : '--'}${name}`;
   const owners = NAMED_COMMANDS.filter(({ options }) => Object.hasOwn(options, name)).map((owner) => owner.name);
-  if (owners.length > 0 && command.name === '') return `${dashed} is an option of ${listed(owners, 'and')}`;
+  if (owners.length > 0 && command.name === '') return `${dashed} is an option of ${wordList(owners, 'and')}`;
   const problem = `${command.name === '' ? 'there is' : `${command.name} has`} no option ${dashed}`;
   if (command.subjectKinds?.includes(name)) {
     const [, id = 'ID'] = / --broker[ =](\d+) /.exec(` ${words.join(' ')} `) ?? [];
@@ -42,14 +42,14 @@ export function unknownOption(name: string, command: Command, words: readonly st
 export function missingValue(name: string, command: Command, words: readonly string[]): string {
   const next = words.find((word, at) => words[at - 1] === `--${name}` && word.startsWith('--'))?.replace(/=.*/s, '');
   if (next !== undefined) return `--${name} needs a value, and ${next} is an option`;
-  return `--${name} needs ${listed(command.options[name]?.choices ?? ['a value'], 'or')}`;
+  return `--${name} needs ${wordList(command.options[name]?.choices ?? ['a value'], 'or')}`;
 }
 
 export function unknownChoice(name: string, choices: readonly unknown[], value: string, command: Command): string {
   const owners = COMMANDS.filter(({ options }) => options[name]?.choices?.includes(value));
   const names = owners.map((owner) => owner.name || 'kafka-dissect without a command');
-  const hint = names.length > 0 ? `that is for ${listed(names, 'or')}` : captureFilterHint(value, command);
-  return `--${name} takes ${listed(choices, 'or')}, not ${value}${hint === null ? '' : `; ${hint}`}`;
+  const hint = names.length > 0 ? `that is for ${wordList(names, 'or')}` : captureFilterHint(value, command);
+  return `--${name} takes ${wordList(choices, 'or')}, not ${value}${hint === null ? '' : `; ${hint}`}`;
 }
 
 /** Suggests a command for a misspelt first word. Null if the word may be a file, or resembles no command. */
@@ -67,7 +67,7 @@ export function misplacedFilter(inputs: readonly string[], command: Command): st
 }
 
 /** `tree, ndjson or line` */
-export function listed(words: readonly unknown[], conjunction: 'and' | 'or'): string {
+export function wordList(words: readonly unknown[], conjunction: 'and' | 'or'): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
 }
 

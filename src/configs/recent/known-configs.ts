@@ -36,7 +36,7 @@ interface KnownResource {
 }
 
 /** One resource in one response. */
-export interface Description {
+export interface ResourceResult {
   readonly resource: Resource & { readonly title: string; readonly configs: readonly ShownConfig[] };
   /** The keys that are not set if the response lacks them: those asked for, if all configs were decoded. Null for all keys. */
   readonly keys: readonly string[] | null;
@@ -64,7 +64,7 @@ export class KnownConfigs {
    * A difference counts if the old or the new config matches the filter. `hasUnknown` says that some matching config, or its synonyms, had
    * nothing to be compared with.
    */
-  compare(description: Description): { readonly differences: ConfigDifference[]; readonly hasUnknown: boolean } {
+  compare(description: ResourceResult): { readonly differences: ConfigDifference[]; readonly hasUnknown: boolean } {
     const { resource, seen } = description;
     const [own, latest] = [this.#byServer.get(ownKey(description)), this.#latest.get(clusterKey(description))];
     const differences: ConfigDifference[] = [];
@@ -91,7 +91,7 @@ export class KnownConfigs {
   }
 
   /** At the memory limit, a resource that can't be kept up to date is forgotten. */
-  remember(description: Description): void {
+  remember(description: ResourceResult): void {
     const stores = [
       [this.#byServer, ownKey(description)],
       [this.#latest, clusterKey(description)],
@@ -103,7 +103,7 @@ export class KnownConfigs {
     }
   }
 
-  #update(known: KnownResource, description: Description): boolean {
+  #update(known: KnownResource, description: ResourceResult): boolean {
     const { resource, seen } = description;
     const hasAllKeys = description.keys === null;
     if (isKnownToEqual(known, description)) {
@@ -153,22 +153,22 @@ export class KnownConfigs {
   }
 }
 
-function isKnownToEqual(known: KnownResource | undefined, { digest }: Description): boolean {
+function isKnownToEqual(known: KnownResource | undefined, { digest }: ResourceResult): boolean {
   return digest !== null && known?.digest === digest;
 }
 
-function ownKey({ resource, seen }: Description): string {
+function ownKey({ resource, seen }: ResourceResult): string {
   return `${seen.serverId} ${resource.title}`;
 }
 
 /** A server of unknown cluster is compared with those of the first, which is usually the only one. */
-function clusterKey({ resource, seen }: Description): string {
+function clusterKey({ resource, seen }: ResourceResult): string {
   return `${seen.cluster ?? 0} ${resource.title}`;
 }
 
 /** The configs of a description by key. The keys that it lacks are null if they were asked for (`ConfigHelper.createResponseConfig`). */
 function statesIn(
-  { resource, keys: asked }: Description,
+  { resource, keys: asked }: ResourceResult,
   ...known: readonly (KnownResource | undefined)[]
 ): Map<string, ShownConfig | null> {
   const states = new Map<string, ShownConfig | null>();

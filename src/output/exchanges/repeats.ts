@@ -1,7 +1,7 @@
 import { sha256 } from '../../base/platform/digest.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
-import { type Description, KnownConfigs } from '../../configs/recent/known-configs.ts';
+import { KnownConfigs, type ResourceResult } from '../../configs/recent/known-configs.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { hostOf } from '../../contract/address.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -53,7 +53,7 @@ interface LastResponse {
 }
 
 /** Remembers the exchanges printed so far, so that a terminal shows only what is new. What it can't remember counts as new. */
-export class Repeats {
+export class PrintedExchanges {
   /** The number of the first exchange with each of these: a request; a request with its response; a key list; a disagreement of servers. */
   readonly #first = new Map<string, number>();
   /** A server's last response to a request: to any client, and to each client. */
@@ -131,7 +131,7 @@ export class Repeats {
     return { differences, endedErrors, hasUnknown, hasNewError };
   }
 
-  *#descriptions(decoded: DecodedExchange): Generator<Description & { readonly resource: ShownResource }> {
+  *#descriptions(decoded: DecodedExchange): Generator<ResourceResult & { readonly resource: ShownResource }> {
     const { apiKey, connection, request, response } = decoded.exchange;
     if (apiKey !== DESCRIBE_CONFIGS || response === null) return;
     const { server, stream } = connection;

@@ -8,7 +8,7 @@ import { headingLines } from './heading.ts';
 import { ListedInherited } from './many-topics.ts';
 import { Paragraphs } from './paragraphs.ts';
 import { RepeatRun } from './repeat-run.ts';
-import { type Comparison, Repeats } from './repeats.ts';
+import { type Comparison, PrintedExchanges } from './repeats.ts';
 import { resultLines } from './result-lines.ts';
 import { type Change, changeOf, sameChangeLines } from './same-change.ts';
 import { SeenChanges } from './seen-changes.ts';
@@ -39,7 +39,7 @@ export class TerminalPrinter {
   readonly #paragraphs: Paragraphs;
   readonly #view: TerminalOptions;
   readonly #limit = new MemoryLimit(MAX_REPEAT_BYTES);
-  readonly #repeats: Repeats;
+  readonly #repeats: PrintedExchanges;
   readonly #changes = new SeenChanges(this.#limit);
   readonly #inherited = new ListedInherited(this.#limit);
   /** Field descriptions are printed only in the first trees of each API version. */
@@ -55,7 +55,7 @@ export class TerminalPrinter {
     const treeOptions = { ...options, foldsConfigs: !options.hex, truncatesAbout: false };
     this.#paragraphs = new Paragraphs(out);
     this.#view = options;
-    this.#repeats = new Repeats(options.showSecrets, this.#limit);
+    this.#repeats = new PrintedExchanges(options.showSecrets, this.#limit);
     this.#trees = { first: new TreePrinter(out, treeOptions), later: new TreePrinter(out, { ...treeOptions, about: false }) };
   }
 

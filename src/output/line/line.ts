@@ -3,7 +3,7 @@ import { exactMillisText, millisText } from '../../base/text/quantities.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
-import { askedText, type Description, phraseText } from '../../phrases/description.ts';
+import { askedText, type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
@@ -83,14 +83,14 @@ export class LinePrinter {
   }
 
   /** The request, the response and the latency in one line. */
-  #wholeOutcome(description: Description, latency: string, columns: Columns): string {
+  #wholeOutcome(description: ExchangePhrases, latency: string, columns: Columns): string {
     const asked = paint(this.#theme.type, safeCell(askedText(description, phraseText(description.request)), columns.asked));
     const answer = ARROW + safeCell(phraseText(description.response), columns.answer - ARROW.length);
     return `${asked} ${paint(this.#answerStyle(description), answer)} ${latency}`;
   }
 
   /** A long request pushes the response to the right. What doesn't fit before the latency continues below. */
-  #wrappedOutcome(description: Description, latency: string, longServer: string, columns: Columns): string {
+  #wrappedOutcome(description: ExchangePhrases, latency: string, longServer: string, columns: Columns): string {
     const { type, span } = this.#theme;
     const style = this.#answerStyle(description);
     const { number, time, stream, client, clientId, server, version } = columns;
@@ -122,7 +122,7 @@ export class LinePrinter {
     return `${paint(type, padded(first, both))} ${latency}${continued}${serverLine}`;
   }
 
-  #answerStyle({ isBad }: Description): Style {
+  #answerStyle({ isBad }: ExchangePhrases): Style {
     return isBad ? this.#theme.bad : this.#theme.value;
   }
 
@@ -156,7 +156,7 @@ export class LinePrinter {
 }
 
 /** The texts of the request and of the response, each with its details and without them. */
-function textChoices(description: Description): [asked: string[], answer: string[]] {
+function textChoices(description: ExchangePhrases): [asked: string[], answer: string[]] {
   const { request, response } = description;
   // If the response lists its configs, the request need not repeat the keys.
   const text = response.brief === undefined ? request.text : (request.brief ?? request.text);

@@ -2,7 +2,7 @@ import { utf8Text } from '../../base/wire/text.ts';
 import { exchangeId } from '../../contract/exchange-id.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import { isoTime } from '../../contract/time.ts';
-import { type Description, phraseText } from '../../phrases/description.ts';
+import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { principalOf } from '../../pipeline/kafka/exchange.ts';
@@ -13,7 +13,7 @@ import type { ExchangeLine } from './report.ts';
 /** In characters, more than a row of the exchange list can show. The tree has the full text. */
 const LONGEST_TEXT = 300;
 
-export function exchangeLine(decoded: DecodedExchange, description: Description): ExchangeLine {
+export function exchangeLine(decoded: DecodedExchange, description: ExchangePhrases): ExchangeLine {
   const { exchange } = decoded;
   const { connection, clientId, request, response } = exchange;
   const principal = principalOf(connection, exchange.apiKey);

@@ -1,6 +1,6 @@
 import { indexed } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
-import { absenceText, type Description, isBlank, type Section } from '../../contract/description.ts';
+import { absenceText, type DescribePage, isBlank, type Section } from '../../contract/description.ts';
 import type { Message } from '../../contract/message.ts';
 import type { Cells } from './cells.ts';
 import type { TablePrinter } from './table.ts';
@@ -13,7 +13,7 @@ export interface DescriptionView {
 }
 
 /** A page of `describe`. */
-export function showDescription(page: Description, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
+export function showDescription(page: DescribePage, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
   const title = view.text(page.title);
   const introduction = [...page.introduction.map(view.text), view.span].filter((text) => text !== '');
   const head = [

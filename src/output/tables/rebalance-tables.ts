@@ -87,16 +87,16 @@ function nameOf({ clientId, memberId }: RebalanceMember): string {
 
 /** `orders, /audit.+/` */
 function subscriptionText({ topics, topicCount, topicPattern }: RebalanceMember): string {
-  return [topics && listed(topics, topicCount ?? 0), topicPattern && `/${topicPattern}/`].filter(Boolean).join(', ');
+  return [topics && abridgedNames(topics, topicCount ?? 0), topicPattern && `/${topicPattern}/`].filter(Boolean).join(', ');
 }
 
 /** `orders-0,1, audit-3` */
 function assignmentText(assignment: NonNullable<RebalanceMember['assignment']>): string {
   const numbers = (partitions: readonly number[]) => [...partitions].sort((one, other) => one - other).join(',');
-  return listed(assignment.flatMap(({ topic, partitions }) => (partitions.length === 0 ? [] : `${topic}-${numbers(partitions)}`)));
+  return abridgedNames(assignment.flatMap(({ topic, partitions }) => (partitions.length === 0 ? [] : `${topic}-${numbers(partitions)}`)));
 }
 
-function listed(names: readonly string[], count = names.length): string {
+function abridgedNames(names: readonly string[], count = names.length): string {
   return (
     (names.slice(0, MAX_LISTED_NAMES).join(', ') || 'nothing') +
     (count > MAX_LISTED_NAMES ? ` and ${countText(count - MAX_LISTED_NAMES)} more` : '')

@@ -6,7 +6,7 @@ const LISTED_IDS = 3;
 /** The diagnostic that topics are shown by id, with advice on how to get their names. */
 export function unnamedTopics(ids: readonly string[]) {
   const subject = ids.length === 1 ? '1 topic is shown by its id' : `${ids.length} topics are shown by their ids`;
-  return { code, message: `${subject} (${listed(ids)}). ${HOW_TO_NAME}` };
+  return { code, message: `${subject} (${quotedIds(ids)}). ${HOW_TO_NAME}` };
 }
 
 /**
@@ -17,14 +17,14 @@ export function unjudgedExchanges(count: number | string, ids: readonly string[]
   const subject = `--resource could not judge ${count} ${plural(Number(count), 'exchange')}, whose topic ids had no name`;
   const advice =
     matching.length === 0
-      ? ` (${listed(ids)}). Filter by topic:ID. ${HOW_TO_NAME}`
-      : ` yet. To get those that match, add ${listed(matching.map((id) => `topic:${id}`))} to --resource, after a comma.`;
+      ? ` (${quotedIds(ids)}). Filter by topic:ID. ${HOW_TO_NAME}`
+      : ` yet. To get those that match, add ${quotedIds(matching.map((id) => `topic:${id}`))} to --resource, after a comma.`;
   return { code, message: subject + advice };
 }
 
 const HOW_TO_NAME =
   'kafka-topics --describe lists ids with their names; capture where it runs and read both files, ' + 'and the names are filled in.';
 
-function listed(ids: readonly string[]): string {
+function quotedIds(ids: readonly string[]): string {
   return [...ids.slice(0, LISTED_IDS).map((id) => JSON.stringify(id)), ...(ids.length > LISTED_IDS ? ['…'] : [])].join(', ');
 }

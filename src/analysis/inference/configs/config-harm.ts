@@ -1,5 +1,5 @@
 import { indexed } from '../../../base/collections.ts';
-import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect } from '../../../configs/facts.ts';
+import { type ConfigChange, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { countUntil, isAccepted, isCreation } from '../../../configs/writes.ts';
 import { type Message, plain } from '../../../contract/message.ts';
@@ -40,7 +40,7 @@ function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, pre
   if (resource.type !== TOPIC || previous !== null || next !== null || evidence.includes('metadata-log')) return false;
   const { descriptions = [] } = cluster.configs.get(resource.type, resource.name, server) ?? {};
   const reportsOf = ({ value }: ConfigValue) => descriptions.filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
-  const isLasting = ({ last }: Description) => elapsed(at, last) >= PROPAGATION_MILLIS;
+  const isLasting = ({ last }: ResourceDescription) => elapsed(at, last) >= PROPAGATION_MILLIS;
   const [old, current] = [reportsOf(from), reportsOf(to)];
   return (
     old.some(isLasting) && current.some(isLasting) && old.every((each) => brokerAt(cluster, each.server) !== brokerAt(cluster, server))

@@ -1,6 +1,6 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
-import type { Description } from '../../../contract/description.ts';
+import type { DescribePage } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
@@ -25,7 +25,7 @@ export function pageHead(
   introduction: Message,
   coverage: readonly Coverage[],
   flows: readonly Flow[] = [],
-): Pick<Description, 'introduction' | 'caveats'> {
+): Pick<DescribePage, 'introduction' | 'caveats'> {
   const texts = (isComplete: boolean) => coverage.filter((each) => each.isComplete === isComplete).map(({ text }) => text);
   const guesses = unique(flows, ({ topic }) => topic).filter((topic) => topic !== topic.likely);
   const hosts = new Set(Array.from(facts.cluster.profiles.all(), ({ client }) => client.host));

@@ -1,5 +1,5 @@
 import type { Configured } from '../../../configs/last-values.ts';
-import type { DescribeRow, Description } from '../../../contract/description.ts';
+import type { DescribePage, DescribeRow } from '../../../contract/description.ts';
 import { plain } from '../../../contract/message.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
@@ -26,12 +26,12 @@ function chosenResources({ cluster }: PageFacts, choice: SubjectChoice): Configu
 }
 
 /** The pages for a choice: one for each cluster that has its subject, or an index. None if nothing matches. */
-export function describePages(options: DescribeOptions, choice: SubjectChoice, style: PageStyle): Description[] {
+export function describePages(options: DescribeOptions, choice: SubjectChoice, style: PageStyle): DescribePage[] {
   const facts = new PageFacts(options, style);
   const subjects = chosenSubjects(facts, choice);
   const pages = choice.filter && subjectsOfPages(subjects, choice);
   const caveats = unseenCaveats(facts);
-  const withCaveats = (page: Description) => ({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] });
+  const withCaveats = (page: DescribePage) => ({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] });
   if (pages) return pages.map((each) => withCaveats(pageOf(facts, each)));
   const resources = chosenResources(facts, choice);
   const broker =

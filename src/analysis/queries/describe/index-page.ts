@@ -1,6 +1,6 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
-import type { Description, Section } from '../../../contract/description.ts';
+import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
@@ -23,7 +23,7 @@ import { clientOption, groupOption, type Subjects, topicOption } from './subject
 import { type Column, name, size, table, topicName } from './table.ts';
 
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
-export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): Description {
+export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
   const { topics, groups, clients, brokers } = subjects;
   const chosen = new Set(topics);
   const largest = facts.flows.find(({ topic }) => chosen.has(topic))?.topic ?? topics[0];

@@ -4,7 +4,7 @@
 
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { nearest } from '../../../base/text/nearest.ts';
-import type { Description, Section } from '../../../contract/description.ts';
+import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
@@ -56,7 +56,7 @@ import { growthOf, keySection, partitionSection, partitionsOf, recordSection } f
 const MAX_PROFILED_CLIENTS = 20;
 
 /** `subjects` are one topic, group or broker, or some clients with their hosts. */
-export function pageOf(facts: PageFacts, subjects: Subjects): Description {
+export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
   const [page = clientPage(facts, subjects)] = [
     ...subjects.topics.map((topic) => topicPage(facts, topic)),
     ...subjects.groups.map((group) => groupPage(facts, group)),
@@ -82,7 +82,7 @@ function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Sub
   ];
 }
 
-function topicPage(facts: PageFacts, topic: Topic): Description {
+function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   const isOwn = (each: { readonly topic: Topic }) => each.topic.likely === topic.likely;
   const flows = facts.flows.filter(isOwn);
   const view = { flows, about: 'topic' } as const;
@@ -125,7 +125,7 @@ function topicPage(facts: PageFacts, topic: Topic): Description {
   };
 }
 
-function groupPage(facts: PageFacts, group: Group): Description {
+function groupPage(facts: PageFacts, group: Group): DescribePage {
   const { cluster } = facts;
   const members = facts.membersOf(group);
   const clients = [...new Set(members.flatMap(({ origin, latest }) => [origin.client, latest.client]))];
@@ -194,7 +194,7 @@ function onlyDescribedNote({ cluster }: PageFacts, { id }: Group): Message {
   return say.joined(' ', note, similar !== null && message`The capture also has ${say.group({ id: similar })}.`);
 }
 
-function clientPage(facts: PageFacts, subjects: Subjects): Description {
+function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   const { cluster, options } = facts;
   const { clients, hosts } = subjects;
   const own = new Set(clients);
@@ -257,7 +257,7 @@ function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
   return message`active ${facts.when(first, last)}`;
 }
 
-function brokerPage(facts: PageFacts, broker: Broker): Description {
+function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
   const { cluster } = facts;
   const { nodeId, clusterId } = broker;
   const isOwn = (server: Server) => brokerAt(cluster, server) === broker;

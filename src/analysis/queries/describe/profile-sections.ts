@@ -1,6 +1,6 @@
 import { grouped, indexed, type NonEmpty, unique } from '../../../base/collections.ts';
 import { meaningOf } from '../../../base/text/config-values.ts';
-import type { Description } from '../../../configs/facts.ts';
+import type { ResourceDescription } from '../../../configs/facts.ts';
 import { defaultOf, keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageOf, plain } from '../../../contract/message.ts';
@@ -65,7 +65,7 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
 
 /** The model knows who described a resource by client id only. */
 function describedSentence({ cluster }: PageFacts, clients: readonly Client[]): Message | false {
-  const isOwn = ({ clientId, otherClients }: Description) => clients.some(({ id }) => id === clientId || otherClients?.has(id));
+  const isOwn = ({ clientId, otherClients }: ResourceDescription) => clients.some(({ id }) => id === clientId || otherClients?.has(id));
   const described = [...cluster.configs.resources()].filter(({ descriptions }) => descriptions.some(isOwn));
   const sentConfigs = clients.some((client) => cluster.profiles.of(client)?.requests.get(DESCRIBE_CONFIGS));
   return (

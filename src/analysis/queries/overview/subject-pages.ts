@@ -1,6 +1,6 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { filterWords, withOptions } from '../../../base/text/filter-words.ts';
-import type { Description } from '../../../contract/description.ts';
+import type { DescribePage } from '../../../contract/description.ts';
 import type { Message } from '../../../contract/message.ts';
 import type { Overview, PageContent, SubjectKey, SubjectPage } from '../../../contract/overview.ts';
 import { MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../../limits.ts';
@@ -129,7 +129,7 @@ function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySe
   ];
 }
 
-function contentOf(page: Description, labels: Labels, relatedTo: (options: readonly string[]) => SubjectKey[]): PageContent {
+function contentOf(page: DescribePage, labels: Labels, relatedTo: (options: readonly string[]) => SubjectKey[]): PageContent {
   const linked = (text: Message) => labels.linked(text);
   return {
     title: linked(page.title),

@@ -15,7 +15,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   let current: ConnectionLog | null = null;
 
   /** `partitions` are all those of the topic; none if the response doesn't list them. */
-  function listed({ server, last }: Origin, name: string, partitions: readonly unknown[] = []): void {
+  function recordTopic({ server, last }: Origin, name: string, partitions: readonly unknown[] = []): void {
     const topic = topics.ensure(server, name, () => ({ name, server, partitions: null }));
     if (partitions.length > 0 && (topic.partitions === null || scope.overlaps(last, null)))
       topic.partitions = { count: partitions.length, at: last };
@@ -66,7 +66,8 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
     Metadata(exchange) {
       const { origin, response } = exchange;
       if (response === null) return;
-      for (const { name, errorCode, partitions } of response.topics) if (name !== null && errorCode === 0) listed(origin, name, partitions);
+      for (const { name, errorCode, partitions } of response.topics)
+        if (name !== null && errorCode === 0) recordTopic(origin, name, partitions);
       if (asksForAllTopics(exchange) && current !== null) requests.listed({ origin, topics: response.topics.length });
     },
 
@@ -74,17 +75,17 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
     DescribeTopicPartitions({ origin, request, response }) {
       for (const { name, errorCode, partitions } of response?.topics ?? []) {
         const isWhole = name !== request?.cursor?.topicName && name !== response?.nextCursor?.topicName;
-        if (name !== null && errorCode === 0) listed(origin, name, isWhole ? partitions : []);
+        if (name !== null && errorCode === 0) recordTopic(origin, name, isWhole ? partitions : []);
       }
     },
 
     DescribeLogDirs({ origin, response }) {
-      for (const { name } of response?.results.flatMap((directory) => directory.topics) ?? []) listed(origin, name);
+      for (const { name } of response?.results.flatMap((directory) => directory.topics) ?? []) recordTopic(origin, name);
     },
 
     AlterReplicaLogDirs({ origin, response }) {
       for (const { topicName, partitions } of response?.results ?? [])
-        if (partitions.some(({ errorCode }) => errorCode === 0)) listed(origin, topicName);
+        if (partitions.some(({ errorCode }) => errorCode === 0)) recordTopic(origin, topicName);
     },
 
     // Before version 4 a request is for one key.

@@ -1,5 +1,5 @@
 import { grouped, indexed, unique } from '../../../base/collections.ts';
-import type { ConfigResource, ConfigWrite, Description } from '../../../configs/facts.ts';
+import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../../configs/writes.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
@@ -134,7 +134,7 @@ function* configDifferences(write: ConfigWrite, cluster: Cluster): Generator<Dif
 }
 
 /** The first description of a new topic with this key, if no broker ever confirmed the value that CreateTopics asked for. */
-function firstContradiction(write: ConfigWrite, key: string, cluster: Cluster): Description | undefined {
+function firstContradiction(write: ConfigWrite, key: string, cluster: Cluster): ResourceDescription | undefined {
   const { resource, server, last } = write;
   if (
     !contradictedChanges(cluster)
