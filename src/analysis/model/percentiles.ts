@@ -78,6 +78,11 @@ export class SparseTimeHistogram {
     if (nanos > this.#max) this.#max = nanos;
   }
 
+  include(other: SparseTimeHistogram): void {
+    for (const [step, count] of other.#counts) this.#counts.set(step, (this.#counts.get(step) ?? 0) + count);
+    this.#max = Math.max(this.#max, other.#max);
+  }
+
   /** The percentiles that one {@link TimeHistogram} of all their values has. */
   static percentilesOf(all: readonly SparseTimeHistogram[]): Percentiles | null {
     const sum = new TimeHistogram();

@@ -3,10 +3,10 @@ import test from 'ava';
 import { MAX_API_USAGES, MAX_INSPECTED_BYTES, MAX_INSPECTED_RECORDS, MAX_PARTITION_DETAILS } from '../../../src/limits.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { changed, heartbeat, listOffsets, range } from '../group-lab.ts';
+import { changed, connectionOnPort, heartbeat, listOffsets, range } from '../group-lab.ts';
 import { apiVersions, captureOf } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
-import { pageOf, textOf } from './page.ts';
+import { pageOf, tableOf, textOf } from './page.ts';
 
 const HEADER_BYTES = 61;
 const GZIP = 1;
@@ -40,10 +40,21 @@ test.serial('the offsets of too many partitions are dropped and reported', async
   t.regex((await runCli(['describe', '--topic', 'orders', file])).stderr, /a limit was reached, and 1 details of partitions were dropped/);
 });
 
-test.serial('the requests of too many clients are dropped and reported', async (t) => {
-  const script = range(MAX_API_USAGES / 2 + 1).flatMap((index) =>
-    [apiVersions(index / 100, 'a', '1'), heartbeat(index / 100 + 0.005)].map((each) => ({ ...each, clientId: `c${index}` })),
+test.serial('with too many clients, the totals of a broker stay exact and the busiest client stays first', async (t) => {
+  const clients = MAX_API_USAGES / 2 + 10;
+  const busiest = range(50).map((index) => heartbeat(index / 1000));
+  const others = range(clients).flatMap((index) =>
+    [apiVersions(1 + index / 100, 'a', '1'), heartbeat(1.005 + index / 100)].map((each) => ({ ...each, clientId: `c${index}` })),
   );
-  const { stderr } = await runCli(['describe', '-f', 'table', scratchFile(t, 'a.pcap', captureOf({ script }))]);
-  t.regex(stderr, /a limit was reached, and 2 counts of requests were dropped/);
+  // The first request of this client is dropped while its connection stays open.
+  const quiet = connectionOnPort('quiet', 2, { ...heartbeat(0), takes: 0.25 }, heartbeat(clients));
+  const file = scratchFile(t, 'a.pcap', captureOf(connectionOnPort('busiest', 1, busiest), quiet, { script: others }));
+  const { stdout, stderr } = await runCli(['describe', '-f', 'table', 'broker', '10.0.0.1:9092', file]);
+  const page = stdout.toString();
+  t.like(tableOf(page, 'Requests'), [
+    { API: 'Heartbeat v4', count: (clients + 52).toLocaleString('en-US'), slowest: '250 ms' },
+    { API: 'ApiVersions v4', count: clients.toLocaleString('en-US') },
+  ]);
+  t.regex(textOf(page, 'Clients'), /main work busiest 10.0.0.9 50 /);
+  t.regex(stderr, /a limit was reached, and 12,?500 request counts of single clients were dropped/);
 });

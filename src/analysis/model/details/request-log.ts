@@ -1,4 +1,4 @@
-import { MAX_API_USAGES, MAX_SUMMARY_ROWS } from '../../../limits.ts';
+import { MAX_API_USAGES, MAX_STORE_TEXT, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { Client, Origin } from '../../../origin/origin.ts';
 import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -13,6 +13,7 @@ const MAX_VERSIONS = 8;
 /** The Java client has at most 5 Produce requests in flight by default, and 100 others. */
 const MAX_IN_FLIGHT = 100;
 const DAMAGES: ReadonlySet<Call['reason']> = new Set(['gap', 'snaplen', 'malformed', 'not-decrypted', 'frame-too-large']);
+const SUMS = ['requests', 'answered', 'requestBytes', 'responseBytes', 'unacknowledged', 'pending', 'damaged'] as const;
 
 /** The requests of one API that one client sent to one server. */
 export class ApiUsage extends RequestCounts {
@@ -34,6 +35,8 @@ export class ApiUsage extends RequestCounts {
   /** The requests whose response had an error, and their bytes. */
   failed = 0;
   failedBytes = 0;
+  /** It has been added to the totals of its server, and must not count further requests. */
+  isDropped = false;
 
   constructor(origin: Origin) {
     super();
@@ -44,7 +47,7 @@ export class ApiUsage extends RequestCounts {
   add(call: Call): void {
     const { apiVersion, first, last, response, reason } = call;
     countCall(this, call);
-    if (this.versions.length < MAX_VERSIONS && !this.versions.includes(apiVersion)) this.versions.push(apiVersion);
+    this.#addVersion(apiVersion);
     if (this.requests > 1) this.intervals.record(nanosBetween(this.lastSent, first));
     if (!isAfter(this.lastSent, first)) this.lastSent = first;
     if (isAfter(response?.last ?? first, this.last)) this.last = response?.last ?? first;
@@ -52,6 +55,17 @@ export class ApiUsage extends RequestCounts {
     if (reason === null && response === null) this.unacknowledged++;
     if (reason === 'capture-ended' && response === null) this.pending++;
     if (DAMAGES.has(reason)) this.damaged++;
+  }
+
+  /** Adds what a total of several clients shows. */
+  include(other: ApiUsage): void {
+    for (const member of SUMS) this[member] += other[member];
+    for (const version of other.versions) this.#addVersion(version);
+    this.latency.include(other.latency);
+  }
+
+  #addVersion(version: number): void {
+    if (this.versions.length < MAX_VERSIONS && !this.versions.includes(version)) this.versions.push(version);
   }
 }
 
@@ -120,15 +134,39 @@ export interface TopicListing {
 
 /** The requests of each client, and what came just before each error and each close. */
 export class RequestLog extends Store {
-  readonly usages = this.map<string, ApiUsage>('counts of requests', MAX_API_USAGES, ({ origin }) => originText(origin));
+  readonly usages = new Map<string, ApiUsage>();
+  /** The sum of the dropped usages of each server and API. Its origin has an arbitrary one of their clients. */
+  readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
   readonly closes = this.list<Close>('closed connections', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
   readonly failed = new WeakMap<PacketPosition, SentRequest>();
   /** For each client: its first listing, and the first one with the latest count. */
   readonly listings = new WeakMap<Client, { readonly first: TopicListing; latest: TopicListing }>();
+  /** The characters from the capture that `usages` hold. */
+  #usageText = 0;
 
   usageOf(origin: Origin): ApiUsage {
-    return this.usages.ensure(`${origin.client.serial} ${origin.apiKey} ${origin.server}`, () => new ApiUsage(origin));
+    const key = `${origin.client.serial} ${origin.apiKey} ${origin.server}`;
+    let usage = this.usages.get(key);
+    if (usage === undefined) {
+      while (this.usages.size >= MAX_API_USAGES || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
+      usage = new ApiUsage(origin);
+      this.usages.set(key, usage);
+      this.#usageText += originText(origin);
+    }
+    return usage;
+  }
+
+  #dropQuietestQuarter(): void {
+    const quietestFirst = [...this.usages].sort(([, one], [, other]) => one.requests - other.requests);
+    for (const [key, usage] of quietestFirst.slice(0, Math.ceil(quietestFirst.length / 4))) {
+      const { origin } = usage;
+      this.droppedUsages.ensure(`${origin.apiKey} ${origin.server}`, () => new ApiUsage(origin)).include(usage);
+      usage.isDropped = true;
+      this.usages.delete(key);
+      this.#usageText -= originText(origin);
+      this.limits.drop('request counts of single clients');
+    }
   }
 
   listed(listing: TopicListing): void {

@@ -128,7 +128,7 @@ export function coordinatorCoverage(facts: PageFacts, brokers: readonly Broker[]
 }
 
 /** The brokers of the clusters that the page's requests went to. */
-export function clusterCoverage(facts: PageFacts, usages = facts.usages): Coverage {
+export function clusterCoverage(facts: PageFacts, usages = facts.serverUsages): Coverage {
   const { cluster } = facts;
   const clusterIds = new Set(usages.map(({ origin }) => brokerAt(cluster, origin.server).clusterId));
   const brokers = facts.brokers.members.filter(({ clusterId }) => clusterIds.size === 0 || clusterIds.has(clusterId));

@@ -46,7 +46,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     title: isChosen ? choiceTitle(resources, counts.length > 0) : plain('Overview'),
     ...(isOfConfigs
       ? { introduction: [introduction] }
-      : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts.usages)], facts.flows)),
+      : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts.serverUsages)], facts.flows)),
     sections,
     related: [
       ...abnormalSubjects([], sections),
@@ -159,7 +159,7 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
 }
 
 function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
-  const usages = indexed(facts.usages, ({ origin }) => brokerAt(facts.cluster, origin.server));
+  const usages = indexed(facts.serverUsages, ({ origin }) => brokerAt(facts.cluster, origin.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
     return isController(facts.cluster, broker) ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));

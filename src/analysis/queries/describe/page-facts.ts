@@ -86,6 +86,8 @@ export class PageFacts {
   /** The client of each connection that carried a request. */
   readonly clientsByBroker: ReadonlyMap<Broker, readonly Client[]>;
   readonly usages: readonly ApiUsage[];
+  /** For totals by server or API: `usages`, and the sums of those that were dropped at the limit. */
+  readonly serverUsages: readonly ApiUsage[];
   readonly sent: readonly InPartition<Sent>[];
   readonly clientOffsets: ReadonlyMap<Partition, readonly SeenOffsets[]>;
   readonly positions: ReadonlyMap<Partition, readonly FetchPosition[]>;
@@ -129,6 +131,7 @@ export class PageFacts {
     );
     this.clientsByBroker = new Map(Array.from(used, ([broker, all]) => [broker, all.flatMap((each) => this.clientOf(each) ?? [])]));
     this.usages = [...details.requests.usages.values()];
+    this.serverUsages = [...this.usages, ...details.requests.droppedUsages.values()];
     this.#damaged = indexed(
       this.usages.filter(({ damaged }) => damaged > 0),
       ({ origin }) => origin.client,

@@ -102,7 +102,12 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   const unseenWriters = { title: 'Writers', note: message`not in the capture, though the log grew by ${say.counted(growth, 'offset')}` };
   return {
     title: say.topic(topic),
-    ...pageHead(facts, introduction, [leaderCoverage(facts, [topic], plain("this topic's")), ...damagedExchanges(facts.usages)], flows),
+    ...pageHead(
+      facts,
+      introduction,
+      [leaderCoverage(facts, [topic], plain("this topic's")), ...damagedExchanges(facts.serverUsages)],
+      flows,
+    ),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, topics: [topic] }, {}, topic.clusterId),
       configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
@@ -160,7 +165,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     ...pageHead(
       facts,
       isOnlyDescribed ? onlyDescribedNote(facts, group) : introduction,
-      [coordinatorCoverage(facts, coordinators), ...leaders, ...damagedExchanges(facts.usages)],
+      [coordinatorCoverage(facts, coordinators), ...leaders, ...damagedExchanges(facts.serverUsages)],
       flows,
     ),
     sections: [
@@ -292,7 +297,11 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
         usages,
         facts.connections.filter(({ server }) => isOwn(server)),
       ),
-      requestSection(facts, usages, false),
+      requestSection(
+        facts,
+        facts.serverUsages.filter(({ origin }) => isOwn(origin.server)),
+        false,
+      ),
     ],
     related: busiestClient(usages).map(clientOption),
   };

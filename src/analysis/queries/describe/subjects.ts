@@ -92,11 +92,11 @@ export function unidentifiedBroker(facts: PageFacts): Broker | undefined {
   return other === undefined && only?.nodeId === null ? only : undefined;
 }
 
-function allBrokers({ cluster, brokers, usages, connections }: PageFacts): Broker[] {
+function allBrokers({ cluster, brokers, serverUsages, connections }: PageFacts): Broker[] {
   const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(cluster, server));
   const described = [...cluster.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const all = [
-    ...[...unique(usages, ({ origin }) => origin.server), ...tried].map((server) => brokerAt(cluster, server)),
+    ...[...unique(serverUsages, ({ origin }) => origin.server), ...tried].map((server) => brokerAt(cluster, server)),
     ...brokers.members,
     ...described.map(({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
   ];

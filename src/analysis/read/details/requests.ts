@@ -32,7 +32,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
       current = logs.get(session) ?? new ConnectionLog();
       if (current.requests === 0) logs.set(session, current);
       let usage = current.usages[apiKey];
-      if (usage?.origin.client !== origin.client) usage = current.usages[apiKey] = requests.usageOf(origin);
+      if (usage?.origin.client !== origin.client || usage.isDropped) usage = current.usages[apiKey] = requests.usageOf(origin);
       usage.add(call);
       current.sent(call, usage, call.requestBytes - SIZE_PREFIX_BYTES);
     },
