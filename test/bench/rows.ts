@@ -52,6 +52,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   wire: secondsPerGigabyte,
   busy: (scale) => realTraffic('busy', scale),
   chatty: (scale) => realTraffic('chatty', scale),
+  wide: wideCluster,
   'mix-1500': async ({ fraction, runs }) => {
     const file = await captureOf('mix-1500', fraction);
     const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file), cat: ['cat', file], tshark: tshark(file) }, runs);
@@ -206,6 +207,22 @@ async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs }:
     ...figures,
     figure(name, '--api all, CPU / tshark -T ek', costs.ours.cpuSeconds / costs.ek.cpuSeconds, '×', null),
     figure(name, 'peak memory', peak, 'MB', 200),
+  ];
+}
+
+/** In this small file the time goes into its many topics and clients, so tcpdump is no useful comparison. */
+async function wideCluster({ fraction, runs }: Scale): Promise<Figure[]> {
+  const file = await captureOf('wide', fraction);
+  const command = (...words: string[]): Command => [...DISSECT, ...words, '--quiet', file];
+  const { ours, summary, describe, report } = await measure(
+    { ours: ndjson(file), summary: command('summary'), describe: command('describe'), report: command('report', '--output', '/dev/null') },
+    runs,
+  );
+  return [
+    figure('wide', 'summary, CPU / NDJSON', summary.cpuSeconds / ours.cpuSeconds, '×', null),
+    figure('wide', 'describe, CPU / summary', describe.cpuSeconds / summary.cpuSeconds, '×', 1.3),
+    figure('wide', 'report, CPU / summary', report.cpuSeconds / summary.cpuSeconds, '×', null),
+    figure('wide', 'peak memory', Math.max(summary.peakMegabytes, describe.peakMegabytes, report.peakMegabytes), 'MB', null),
   ];
 }
 
