@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import fc from 'fast-check';
 import type { FrameLine } from '../../src/contract/frame-line.ts';
 import { MAX_PASTE_BYTES } from '../../src/limits.ts';
 import { FrameReader } from '../../src/paste/frame-reader.ts';
@@ -15,6 +14,7 @@ import { goldenFrames } from '../helpers/golden-frames.ts';
 import { firstMistake } from '../helpers/record-schema.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);
@@ -205,7 +205,7 @@ test('damaged frames are shown or refused, and never crash', async (t) => {
     bytes[at % bytes.length] = byte;
     return [0, 1].includes((await runCli(['decode', '-f', format, hexOf(bytes.subarray(0, cut + 1))])).code ?? 70);
   });
-  await t.notThrowsAsync(fc.assert(damage, { seed: 1, numRuns: 30 }));
+  await t.notThrowsAsync(fc.assert(damage, { numRuns: 30 }));
 });
 
 test('more than MAX_PASTE_BYTES is refused', async (t) => {

@@ -1,6 +1,5 @@
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import test from 'ava';
-import fc from 'fast-check';
 import { recordSchema } from '../../src/contract/json-schema/record-schema.ts';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import { MessageContext } from '../../src/protocol/decode/message-context.ts';
@@ -12,6 +11,7 @@ import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { arbitraryStruct, planOf } from '../helpers/messages.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const ajv = new Ajv2020({ formats: { 'date-time': true } }).addSchema(recordSchema(), 'records');
 const schemas = new Schemas();

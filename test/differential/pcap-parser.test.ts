@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
-import fc from 'fast-check';
 import { parse } from 'pcap-parser';
 import { readBytes } from '../helpers/capture-bytes.ts';
 import { pcapFile } from '../helpers/packets.ts';
+import { fc } from '../helpers/seeded.ts';
 
 interface Record {
   seconds: number;

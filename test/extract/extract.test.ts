@@ -1,7 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
 import { exchangeRecord } from '../../src/contract/exchange-record.ts';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { Dissection } from '../../src/dissection/dissection.ts';
@@ -15,6 +14,7 @@ import type { Exchange } from '../../src/pipeline/kafka/exchange.ts';
 import { ethernet, ipv4, pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { redirectedCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
+import { fc } from '../helpers/seeded.ts';
 
 /** The incident has thousands of exchanges: test/cli/extract.test.ts takes some of them. */
 const captures = [...filesIn('captures').filter((path) => !path.includes('incident')), ...filesIn('test/data/tcp')];
@@ -113,7 +113,7 @@ for (const path of captures) {
         for (const { record } of extract.exchanges)
           if (record.principal !== null) t.true(record.principal === principals.get(record.id), record.id);
       }),
-      { numRuns: 3, seed: 15, examples: [[fc.stream(forever())]] },
+      { numRuns: 3, examples: [[fc.stream(forever())]] },
     );
   });
 }

@@ -1,11 +1,11 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { FilterError } from '../../src/errors.ts';
 import { parseEndpoints } from '../../src/filters/address-pattern.ts';
 import { parseErrors } from '../../src/filters/error-codes.ts';
 import { parseNumbers } from '../../src/filters/number-ranges.ts';
 import { parseTexts } from '../../src/filters/pattern.ts';
 import { parseResources } from '../../src/filters/resource-pattern.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const texts: readonly (readonly [asked: string, taken: readonly string[], refused: readonly string[]])[] = [
   ['orders', ['orders'], ['orders2', 'my-orders', 'Orders', '']],

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { Random } from '../bench/random.ts';
+import { SEED } from '../helpers/seeded.ts';
 import { buildCase } from './build-case.ts';
 import { loadCorpus } from './corpus.ts';
 import { Judge } from './judge.ts';
@@ -13,7 +14,7 @@ const found = existsSync(folder) ? readdirSync(folder).sort() : [];
 test('captures changed at random: an answer that is safe to look at, and an untouched connection is read as ever', async (t) => {
   const corpus = await loadCorpus(['captures']);
   const judge = new Judge();
-  const first = Date.now() % 2 ** 31;
+  const first = SEED * CASES;
   for (let seed = first; seed < first + CASES; seed++) {
     const random = new Random(seed);
     const fuzzCase = buildCase(random, corpus);

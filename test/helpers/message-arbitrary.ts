@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import type { FieldDefinition, MessageDefinition } from '../../src/protocol/schema/definition.ts';
 import { hasVersion } from '../../src/protocol/schema/versions.ts';
+import { fc } from './seeded.ts';
 
 const MAX_ELEMENTS = 3;
 

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../../src/protocol/decode/decoded.ts';
 import type { Value } from '../../src/protocol/decode/values.ts';
 import { type EncodableStruct, type RawTag, rawTags } from '../../src/protocol/encode/encode.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
+import { fc } from './seeded.ts';
 
 /** Returns the decoding plan for a message version. Throws if there is none. */
 export function planOf(apiKey: number, version: number, side: MessagePlan['side'], schemas = new Schemas()): MessagePlan {

@@ -1,6 +1,5 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-import fc from 'fast-check';
 import { MAX_MEMO_BYTES } from '../../src/limits.ts';
 import { JsonBody } from '../../src/output/ndjson/json-body.ts';
 import { createTheme } from '../../src/output/theme.ts';
@@ -12,6 +11,7 @@ import { bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../../src/protoc
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactDecoded } from '../../src/redact/redact-frame.ts';
 import { sameValue } from '../helpers/same-value.ts';
+import { fc } from '../helpers/seeded.ts';
 import { collector } from './collector.ts';
 import { exchangeOf, planOf, responseFrame } from './exchanges.ts';
 

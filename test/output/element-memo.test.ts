@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { MAX_MEMO_BYTES } from '../../src/limits.ts';
 import { JsonBody } from '../../src/output/ndjson/json-body.ts';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
@@ -8,6 +7,7 @@ import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/enc
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { planOf } from '../helpers/messages.ts';
 import { sameValue } from '../helpers/same-value.ts';
+import { fc } from '../helpers/seeded.ts';
 import { collector } from './collector.ts';
 
 // What is remembered is told by its plan.

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { ByteBuffer } from '../../src/output/byte-buffer.ts';
 import { JsonBody } from '../../src/output/ndjson/json-body.ts';
 import { jsonStringRoom, writeJsonString } from '../../src/output/ndjson/json-string.ts';
@@ -15,6 +14,7 @@ import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { goldenFrames } from '../helpers/golden-frames.ts';
 import { arbitraryStruct, planOf } from '../helpers/messages.ts';
 import { sameValue } from '../helpers/same-value.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const header = { correlationId: 7, clientId: 'adm' };
 // C0, DEL, C1, and the bidi controls: none may reach a terminal as it is.

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { safeText } from '../../src/output/safe-text.ts';
 import { columnsOf, cutText, fitEnd, fitText, quoteText, quoteUtf8, quoteUtf8Within } from '../../src/output/text.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const ACTS_ON_TERMINALS = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]|\p{Surrogate}/u;
 

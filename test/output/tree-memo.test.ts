@@ -1,11 +1,11 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-import fc from 'fast-check';
 import { MAX_MEMO_BYTES } from '../../src/limits.ts';
 import { createTheme } from '../../src/output/theme.ts';
 import { type TreeOptions, TreePrinter } from '../../src/output/tree/tree.ts';
 import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
+import { fc } from '../helpers/seeded.ts';
 import { collector } from './collector.ts';
 import { exchangeOf, responseFrame } from './exchanges.ts';
 

@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { inspect } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
 import { MAX_PASTE_BYTES } from '../../src/limits.ts';
 import { PasteError } from '../../src/paste/paste.ts';
 import { readPaste } from '../../src/paste/read-paste.ts';
 import { describeForeign } from '../../src/pipeline/capture/foreign-format.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const HEX = '0000001900200000000000010003' + '61646d' + '0000000102000174ffffffff';
 const FRAME = Buffer.from(HEX, 'hex');
@@ -56,7 +56,7 @@ for (const [form, write] of Object.entries(forms)) {
   test(`reads ${form}, also from Windows and from a quoted mail`, (t) => {
     fc.assert(
       fc.property(frames, (bytes) => piecesOf(write(bytes)).join() === bytes.toString('hex')),
-      { seed: 1, numRuns: 40 },
+      { numRuns: 40 },
     );
     const mail = `It fails with this:\n\n\`\`\`\n${write(FRAME)}\n\`\`\`\nThanks`.replaceAll(/^/gm, '> ').replaceAll('\n', '\r\n');
     t.deepEqual(piecesOf(Buffer.from(`\ufeff${mail}`, 'utf16le')), [HEX]);

@@ -1,13 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import fc from 'fast-check';
 import { hostOf } from '../../src/contract/address.ts';
 import type { FindingRow } from '../../src/contract/rows.ts';
 import { dissect } from '../../src/index.ts';
 import type { Segment } from '../../src/pipeline/net/segment.ts';
 import { alter, type ScriptedExchange } from '../analysis/lab.ts';
 import { type Captures, findingsIn, type Scene } from '../analysis/rules/scene.ts';
+import { fc, SEED } from '../helpers/seeded.ts';
 import { captureFrom, endpointsOf, segmentsIn, timeOf, withInserted, withNames, withPorts } from './rewritten.ts';
 
 /** For each capture. A run is a whole `summary`. */
@@ -28,7 +28,7 @@ const captures = [
 
 const findingsOf = (segments: readonly Segment[]) => findingsIn(captureFrom(segments));
 const samples = <Value>(values: fc.Arbitrary<Value>, name: string, numRuns = RUNS) =>
-  fc.sample(values, { seed: Buffer.from(name).reduce((sum, byte) => sum + byte), numRuns, unbiased: true });
+  fc.sample(values, { seed: Buffer.from(name).reduce((sum, byte) => sum + byte, SEED), numRuns, unbiased: true });
 
 /** What is found, how bad it is, who did it and what explains it. */
 function verdicts(rows: readonly FindingRow[], names = new Map<string, string>()): string[] {

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { type Segment, TcpFlag } from '../../src/pipeline/net/segment.ts';
 import { dissectSegments } from '../helpers/dissect-packets.ts';
+import { fc } from '../helpers/seeded.ts';
 import { smallCaptures } from './captures.ts';
 
 const RUNS = Number(process.env['PROPERTY_RUNS'] ?? 200);

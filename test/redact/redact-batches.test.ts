@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import fc from 'fast-check';
 import { crc32 } from '../../src/base/platform/zlib.ts';
 import { crc32c } from '../../src/base/wire/crc32c.ts';
 import { summary } from '../../src/index.ts';
@@ -11,6 +10,7 @@ import { captureOf } from '../analysis/lab.ts';
 import { batch, legacyMessage, produce } from '../analysis/traffic-lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const redact = (...batches: Buffer[]) => Buffer.from(redactBatches(Buffer.concat(batches), new Pseudonyms('key')));
 
@@ -44,7 +44,7 @@ test('batches of every format keep their headers and lose their values, wherever
     t.deepEqual(headersOf(redact(field)), headersOf(field));
     t.false(redact(field).includes('vvv'));
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 test('batches that differ only in a value stay different, and neither keeps its CRC', (t) => {

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../src/protocol/decode/decoded.ts';
 import { bodyValue, type Value } from '../../src/protocol/decode/values.ts';
@@ -9,6 +8,7 @@ import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactDecoded } from '../../src/redact/redact-frame.ts';
 import { arbitraryRawTags, arbitraryStruct, planOf, spanProblem, withRawTags } from '../helpers/messages.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const header = { correlationId: 7, clientId: 'billing-service' };
 const schemas = new Schemas();

@@ -1,8 +1,8 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
-import fc from 'fast-check';
 import { type HistoryRow, type ReadSettings, summary, timeline } from '../../../src/index.ts';
 import { canonical } from '../../../src/protocol/schema/config-verdicts.ts';
+import { fc } from '../../helpers/seeded.ts';
 import { alter, captureOf, describe, envelope, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
@@ -148,7 +148,7 @@ test('however brokers lag, the history is that of the requests', async (t) => {
     });
     deepStrictEqual((await historyOf([...connections, { client: '10.0.0.8:5', script }])).map(textOf), expected);
   });
-  await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: 100 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 100 }));
 });
 
 test('a time filter leaves out earlier requests, and a client filter those of others', async (t) => {
@@ -276,5 +276,5 @@ test("a broker's values are its responses in order of time, with equal neighbour
       expected,
     );
   });
-  await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: 60 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 60 }));
 });

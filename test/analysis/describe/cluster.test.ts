@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
 import { WaitingTime } from '../../../src/analysis/model/details/waiting-time.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
+import { fc } from '../../helpers/seeded.ts';
 import { connectionFrom, exchange, OK, ordersMetadata } from '../cluster-lab.ts';
 import { commits, consumerConnection, reads, writes } from '../consumer-lab.ts';
 import { changed, join, leaders, range, sync } from '../group-lab.ts';
@@ -465,5 +465,5 @@ test('the waiting time is the length of the union of the waits', (t) => {
     for (const { from, length } of waits) waiting.add(from, from + length);
     return waiting.seconds === new Set(waits.flatMap(({ from, length }) => range(length).map((second) => from + second))).size;
   });
-  t.notThrows(() => fc.assert(property, { seed: 1 }));
+  t.notThrows(() => fc.assert(property));
 });

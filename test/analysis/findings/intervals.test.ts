@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { type Interval, Intervals } from '../../../src/analysis/inference/intervals.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const end = fc.oneof(fc.nat(30), fc.constantFrom(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY));
 const interval = fc.tuple(end, end).map((ends): Interval => [Math.min(...ends), Math.max(...ends)]);
@@ -10,5 +10,5 @@ test('finds the intervals that a scan finds, in the order of their beginning', (
     const scanned = all.filter((each) => each[0] <= to && each[1] >= from).sort((one, other) => one[0] - other[0] || 0);
     t.deepEqual(new Intervals(all, (each) => each).overlapping([from, to]), scanned);
   };
-  fc.assert(fc.property(fc.array(interval, { maxLength: 40 }), interval, agrees), { seed: 1 });
+  fc.assert(fc.property(fc.array(interval, { maxLength: 40 }), interval, agrees));
 });

@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { BusiestWindow } from '../../../src/analysis/model/busiest-window.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 function mostOf(times: readonly number[], limit = 1000): number | null {
   const window = new BusiestWindow(60, limit);

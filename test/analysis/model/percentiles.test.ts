@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import test from 'ava';
-import fc from 'fast-check';
 import { TimeHistogram } from '../../../src/analysis/model/percentiles.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 test('nothing measured has no percentiles', (t) => {
   const histogram = new TimeHistogram();
@@ -37,7 +37,7 @@ test('a time beyond a day is the maximum all the same', (t) => {
 
 test("percentiles are those of Node's HdrHistogram", (t) => {
   const time = fc.integer({ min: 0, max: 46_000 }).map((exponent) => Math.round(2 ** (exponent / 1000)));
-  for (const times of fc.sample(fc.array(time, { minLength: 1, maxLength: 300, size: 'max' }), { numRuns: 100, seed: 1 })) {
+  for (const times of fc.sample(fc.array(time, { minLength: 1, maxLength: 300, size: 'max' }), { numRuns: 100 })) {
     const [ours, theirs] = [new TimeHistogram(), createHistogram({ lowest: 1000, highest: 86_400e9, figures: 3 })];
     for (const nanos of times) for (const histogram of [ours, theirs]) histogram.record(nanos);
     const [p50, p95, p99, max] = [50, 95, 99, 100].map(

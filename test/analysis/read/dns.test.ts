@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { summary } from '../../../src/index.ts';
 import { bigEndian, concat, ethernet, ipv4, pcapFile, udp } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
 import { captureOf, metadata, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { fetch } from '../traffic-lab.ts';
@@ -59,7 +59,7 @@ test('malformed DNS changes no finding', async (t) => {
   const damaged = fc
     .tuple(fc.nat(other.length), fc.uint8Array({ maxLength: 40 }))
     .map(([kept, noise]) => concat(other.subarray(0, kept), noise));
-  const noisy = captured([failure, ...fc.sample(damaged, { seed: 1, numRuns: 3000 })]);
+  const noisy = captured([failure, ...fc.sample(damaged, { numRuns: 3000 })]);
   t.deepEqual(await findingsIn(noisy), await findingsIn(captured([failure, ...Array(3000).fill(other)])));
 });
 

@@ -1,10 +1,10 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import { parseTexts } from '../../../src/filters/pattern.ts';
 import { parseResources } from '../../../src/filters/resource-pattern.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
+import { fc } from '../../helpers/seeded.ts';
 import { connectionFrom, exchange, OK, ordersMetadata } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 import { findingsIn } from './scene.ts';
@@ -15,7 +15,7 @@ test('the pattern for a name matches that name and no other', (t) => {
     const [isText, isTopic] = [parseTexts('', exactPattern(one)), parseResources('', `topic:${exactPattern(one)}`)];
     return [one, other].every((each) => isText(each) === (each === one) && isTopic({ type: 2, name: each }) === (each === one));
   });
-  t.notThrows(() => fc.assert(property, { seed: 1, numRuns: 2000 }));
+  t.notThrows(() => fc.assert(property, { numRuns: 2000 }));
 });
 
 for (const id of ['-x', 'CN=a,OU=b', 'app-*', '/srv/x', 'app ']) {

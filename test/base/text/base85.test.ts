@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { fromBase85, toBase85 } from '../../../src/base/text/base85.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 test('base85 restores any bytes, from five characters for each four, none of which means anything in HTML', (t) => {
   const extremes = fc.array(fc.constantFrom(0, 255)).map((values) => Uint8Array.from(values));

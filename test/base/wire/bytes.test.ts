@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { int32, uint16, uint32 } from '../../../src/base/wire/bytes.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 test('reads big-endian numbers as DataView does', (t) => {
   fc.assert(

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import fc from 'fast-check';
 import assembler from 'wabt';
 import { internetSum } from '../../../src/base/wire/checksum.ts';
 import { ChecksumBuffer, INTERNET_SUM } from '../../../src/base/wire/checksum-buffer.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 test('what runs is what internet-sum.wat says', async (t) => {
   const text = readFileSync('src/base/wire/internet-sum.wat', 'utf8');

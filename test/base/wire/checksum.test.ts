@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { foldInternetSum, internetSum } from '../../../src/base/wire/checksum.ts';
 import { hex, internetChecksum } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 test('gives the sum of the example in RFC 1071, section 3', (t) => {
   t.is(internetSum(hex('0001 f203 f4f5 f6f7'), 0, 8), 0xddf2);

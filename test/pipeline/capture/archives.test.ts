@@ -1,6 +1,5 @@
 import { gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
 import { CaptureError } from '../../../src/errors.ts';
 import { MAX_NESTED_FORMATS } from '../../../src/limits.ts';
 import { readCapture } from '../../../src/pipeline/capture/open-capture.ts';
@@ -10,6 +9,7 @@ import { MemorySource, type ReadResult, readBytes, readFile } from '../../helper
 import { bigEndian, concat, pcapFile } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const PACKETS = 100;
 const first = pcapFile(Array.from({ length: PACKETS }, (_, index) => Uint8Array.from({ length: 150 }, (_, at) => (index * at * 7) & 0xff)));
@@ -113,7 +113,7 @@ test('finds the end of a stored or encrypted file by its data descriptor, whatev
   );
   const entries = fc.tuple(contents, fc.record({ descriptor: fc.constantFrom(...descriptors), encrypted: fc.boolean() }));
   const chunks = fc.array(fc.integer({ min: 1, max: 3000 }), { maxLength: 4 }).map((sizes) => [...sizes, 500]);
-  for (const [chosen, chunkSizes] of fc.sample(fc.tuple(fc.array(entries, { maxLength: 3 }), chunks), { numRuns: 60, seed: 1 })) {
+  for (const [chosen, chunkSizes] of fc.sample(fc.tuple(fc.array(entries, { maxLength: 3 }), chunks), { numRuns: 60 })) {
     const stored = chosen.map(([{ bytes }, fields]) => ({ name: 'x', bytes, method: 0, ...fields }));
     const { packets, diagnostics } = await readBytes(zipArchive([...stored, last]), chunkSizes, 4096);
     t.is(

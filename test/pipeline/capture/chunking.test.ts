@@ -1,9 +1,9 @@
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
-import fc from 'fast-check';
 import { type ReadResult, readBytes } from '../../helpers/capture-bytes.ts';
 import { concat, pcapFile } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 /** Classic and pcapng captures of small packets, in either byte order, some compressed. */
 const captures = fc

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import test from 'ava';
-import fc from 'fast-check';
 import type { CaptureInput } from '../../../src/base/platform/open-source.ts';
 import type { Diagnostic } from '../../../src/diagnostics.ts';
 import { openCaptures } from '../../../src/pipeline/capture/open-captures.ts';
@@ -13,6 +12,7 @@ import { drain, type ReadPacket } from '../../helpers/capture-bytes.ts';
 import { linuxTest } from '../../helpers/linux.ts';
 import { concat, pcapFile } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'captures-'));
 test.after.always(() => rmSync(folder, { recursive: true }));

@@ -1,10 +1,10 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { MAX_INTERFACES } from '../../../src/limits.ts';
 import { TimestampSplitter } from '../../../src/pipeline/capture/pcapng-time.ts';
 import { brief, readBytes } from '../../helpers/capture-bytes.ts';
 import { concat } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const DATA = [1, 2, 3, 4, 5];
 const little = new PcapngWriter();

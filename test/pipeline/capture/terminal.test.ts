@@ -1,9 +1,9 @@
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
-import fc from 'fast-check';
 import { readBytes } from '../../helpers/capture-bytes.ts';
 import { concat, pcapFile } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 /** What a terminal prints for the bytes: a CR before each LF. */
 function printed(bytes: Uint8Array): Uint8Array {
@@ -28,7 +28,7 @@ for (const [format, make] of Object.entries(formats)) {
       t.deepEqual(read, (await readBytes(clean)).packets);
       t.regex(diagnostics.at(-1)?.message ?? '', /^a terminal put a CR before each LF, which is undone/);
     });
-    await fc.assert(property, { seed: 18, numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   test(`leaves a ${format} alone that holds lines as HTTP has them`, async (t) => {

@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { notWaiting, type PendingRequest, PendingRequests } from '../../../src/pipeline/kafka/pending.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 function requestOf(correlationId: number, isToken: boolean, ordinal: number): PendingRequest {
   return {

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
 import { RecordScan } from '../../../src/pipeline/kafka/record-scan.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
@@ -15,6 +14,7 @@ import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { batch, fetch, legacyMessage } from '../../analysis/traffic-lab.ts';
 import { arbitraryBody } from '../../helpers/message-arbitrary.ts';
 import { arbitraryRawTags, planOf, withRawTags } from '../../helpers/messages.ts';
+import { fc, SEED } from '../../helpers/seeded.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);
@@ -81,7 +81,7 @@ for (const definition of messages.filter((each) => JSON.stringify(each).includes
           t.deepEqual(scanned(plan, frame, piece), { ...read(plan, frame), error: null });
         },
       );
-      fc.assert(holds, { numRuns: 8, seed: version });
+      fc.assert(holds, { numRuns: 8, seed: SEED + version });
     }
   });
 }

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { int32 } from '../../../src/base/wire/bytes.ts';
 import { addressText, hostPort, ipv6Text } from '../../../src/pipeline/net/address.ts';
 import { addressBytes } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 function words(text: string): [number, number, number, number] {
   const bytes = Uint8Array.from(addressBytes(text));

@@ -1,9 +1,9 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { MAX_FRAGMENT_BYTES, MAX_FRAGMENT_SECONDS, MAX_FRAGMENTED_DATAGRAMS } from '../../../src/limits.ts';
 import type { Packet } from '../../../src/pipeline/capture/packet.ts';
 import { decodePackets } from '../../helpers/decode-packets.ts';
 import { concat, ethernet, hex, ipv4, ipv6, ipv6FragmentHeader, packetOf, tcp, udp } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 interface Fragment {
   offset: number;
@@ -202,7 +202,6 @@ test('reassembles VXLAN on any port, over IPv4 and IPv6, from fragments of any s
         t.deepEqual([segments.map((segment) => segment.payload), diagnostics], [[text], []]);
       }
     }),
-    { seed: 1 },
   );
 });
 

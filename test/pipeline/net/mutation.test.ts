@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { PacketDecoder } from '../../../src/pipeline/net/packet-decoder.ts';
 import { concat, EtherType, ethernet, hex, ipv4, ipv6, ipv6FragmentHeader, packetOf, tcp, udp } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const segment = tcp(Buffer.from('payload'), { options: [1, 1, 1, 0] });
 const inner = ethernet(ipv4(segment, { options: [1, 1, 1, 0] }));

@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { decodePackets, runPackets } from '../../helpers/decode-packets.ts';
 import { bigEndian, concat, ethernet, hex, ipv4, ipv6, packetOf, tcp, udp } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const [ETHERNET, WIFI, RADIOTAP] = [1, 105, 127];
 const v4 = ipv4(tcp(Buffer.from('kafka')));
@@ -69,7 +69,7 @@ test('never takes an Ethernet frame for another format, whatever its MAC address
       const { diagnostics } = runPackets([framed(ipv4(udp(v4, 40_000, 53), { ...lookalike, protocol: 17 }))]);
       t.regex(diagnostics[0]?.message ?? '', /: 1 of DNS/);
     }),
-    { seed: 1, numRuns: 50 },
+    { numRuns: 50 },
   );
 });
 

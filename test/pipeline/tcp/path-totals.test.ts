@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { type PathRow, summary } from '../../../src/index.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { firstMistake } from '../../helpers/record-schema.ts';
+import { fc } from '../../helpers/seeded.ts';
 import { repeated, type ScriptOptions, scripted, scriptedPackets } from '../../helpers/tcp-script.ts';
 import { closedWindow, exchanges, handshake, lostSegment, on, silence, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';
 
@@ -151,7 +151,7 @@ test('packets that the capture lacks or doubles make no fault', async (t) => {
   const property = fc.asyncProperty(copies, async (counts) => {
     t.deepEqual(await problemsOf(pcapFile(packets.flatMap((packet, index) => Array(counts[index]).fill(packet)))), []);
   });
-  await fc.assert(property, { seed: 1, numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test('malformed TCP options cost nothing but themselves', async (t) => {
@@ -170,5 +170,5 @@ test('malformed TCP options cost nothing but themselves', async (t) => {
     t.like(path, { connections: 1, toServer: { bytes: 4600 }, toClient: { bytes: 1250 } });
     t.falsy(firstMistake(`${JSON.stringify(path)}\n`));
   });
-  await fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });

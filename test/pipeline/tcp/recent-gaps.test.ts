@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { RecentGaps } from '../../../src/pipeline/tcp/recent-gaps.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 test('each byte that was given up is taken once, whatever is asked for around it, also where sequence numbers wrap', (t) => {
   const range = fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 20 }));

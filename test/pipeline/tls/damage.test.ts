@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import test from 'ava';
-import fc from 'fast-check';
 import { decrypt, type Piece } from '../../helpers/decrypt.ts';
+import { fc } from '../../helpers/seeded.ts';
 import { type Conversation, recordTls, type TlsRecording } from '../../helpers/tls-recording.ts';
 
 const RUNS = Number(process.env['PROPERTY_RUNS'] ?? 100);

@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { KeyLog } from '../../../src/pipeline/tls/key-log.ts';
 import { SecretStore } from '../../../src/pipeline/tls/secret-store.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const random = '0123456789abcdef'.repeat(4);
 const other = 'f'.repeat(64);

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { MAX_MEMO_BYTES } from '../../../src/limits.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../../src/protocol/decode/decoded.ts';
@@ -8,6 +7,7 @@ import { secretEntries } from '../../../src/protocol/decode/secrets.ts';
 import { type EncodableStruct, encodeFrame } from '../../../src/protocol/encode/encode.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { planOf } from '../../helpers/messages.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 // What is remembered is told by its plan.
 const schemas = new Schemas();

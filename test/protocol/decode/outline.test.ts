@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
 import { sumOf } from '../../../src/base/collections.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../../src/protocol/decode/decoded.ts';
@@ -13,6 +12,7 @@ import { messages } from '../../../src/protocol/schema/messages/messages.ts';
 import { type MessageSide, Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { arbitraryBody } from '../../helpers/message-arbitrary.ts';
 import { arbitraryRawTags, withRawTags } from '../../helpers/messages.ts';
+import { fc, SEED } from '../../helpers/seeded.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);
@@ -74,7 +74,10 @@ for (const definition of messages.filter(({ name }) => /^(Produce|Fetch|ShareFet
     for (let version = 0; version < 32; version++) {
       const plan = schemas.plan(definition.apiKey as number, version, definition.type as MessageSide);
       if (plan === null) continue;
-      for (const [body, tags] of fc.sample(fc.tuple(arbitraryBody(definition, version), arbitraryRawTags), { numRuns: 4, seed: version })) {
+      for (const [body, tags] of fc.sample(fc.tuple(arbitraryBody(definition, version), arbitraryRawTags), {
+        numRuns: 4,
+        seed: SEED + version,
+      })) {
         const frame = encodeFrame(plan, { correlationId: 7, clientId: 'app' }, withRawTags(body as EncodableStruct, tags));
         for (let end = frame.length; end >= 0; end--) {
           const message = decodeFrame(plan, frame, 0, end);

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import { Word } from '../../../src/protocol/decode/decoded.ts';
 import { bodyValue } from '../../../src/protocol/decode/values.ts';
@@ -11,6 +10,7 @@ import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { parseVersions } from '../../../src/protocol/schema/versions.ts';
 import { arbitraryRawTags, arbitraryStruct, planOf, spanProblem, withoutNames, withRawTags } from '../../helpers/messages.ts';
 import { sameValue } from '../../helpers/same-value.ts';
+import { fc } from '../../helpers/seeded.ts';
 
 const header = { correlationId: 7, clientId: 'adm' };
 

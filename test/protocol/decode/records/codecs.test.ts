@@ -1,10 +1,10 @@
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
-import fc from 'fast-check';
 import { MAX_UNPACKED_BATCH_BYTES } from '../../../../src/limits.ts';
 import { unpack } from '../../../../src/protocol/decode/records/unpack.ts';
 import { UnpackedBytes } from '../../../../src/protocol/decode/records/unpacked-bytes.ts';
 import { kafkaFrames, printedRecords } from '../../../helpers/kafka-records.ts';
+import { fc } from '../../../helpers/seeded.ts';
 
 const [GZIP, SNAPPY, LZ4, ZSTD] = [1, 2, 3, 4];
 

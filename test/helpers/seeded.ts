@@ -1,0 +1,10 @@
+// biome-ignore lint/style/noRestrictedImports: this module gives fast-check its seed
+import fc from 'fast-check';
+
+/** The seed of all property and fuzz tests. It is fixed unless `TEST_SEED` is set, so that a commit that passed once passes again. */
+export const SEED = Number(process.env['TEST_SEED'] || 1);
+if (!Number.isSafeInteger(SEED)) throw new Error('TEST_SEED must be an integer');
+
+fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: SEED });
+
+export { fc };
