@@ -11,8 +11,12 @@ const TESTED_NODES = [20, 22, 24, 26];
  * Node 22 dead buffers pile up between its collections (see `client-ids-many` in test/hostile/worst-captures.ts).
  */
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
-/** By default V8 lets the heap grow to four times its live size before it collects. This allows only 10 % more. */
-const SLOW_HEAP_GROWTH = '--heap-growing-percent=10';
+/**
+ * How much the heap may grow between two full collections: this many bytes, or this percentage if that is more. V8's default is up to four
+ * times the live size, which is too much for a large model. With the percentage alone, collecting a small one takes a fifth of the CPU time.
+ */
+const HEAP_GROWTH = { bytes: 40 * 1024 * 1024, percent: 10 };
+const HEAP_CHECK_MILLIS = 200;
 /** Collecting a small young generation is too quick to benefit from helper threads, which also take memory. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
 /**
@@ -42,11 +46,22 @@ const COMPILER_OF_NODE_20 = [
 export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void {
   const major = Number.parseInt(process.versions.node, 10);
   if (!TESTED_NODES.includes(major)) return;
-  const set = (...flags: string[]) => process.getBuiltinModule('node:v8').setFlagsFromString(flags.join(' '));
   const isNode20 = major === 20;
   const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
-  if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, ...compiler);
-  else if (!isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
+  if (keepsModel) limitHeapGrowth();
+  if (keepsModel || !isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
   else if (hasApiOption) set(...compiler);
+}
+
+/** V8 has no flag for a growth in bytes. It reads the percentage after each full collection (`MemoryController::GrowingFactor`). */
+function limitHeapGrowth(): void {
+  const heapBytes = process.getBuiltinModule('node:v8').getHeapStatistics().used_heap_size;
+  const percent = Math.max(HEAP_GROWTH.percent, Math.min(100, Math.round((100 * HEAP_GROWTH.bytes) / heapBytes)));
+  set(`--heap-growing-percent=${percent}`);
+  setTimeout(limitHeapGrowth, HEAP_CHECK_MILLIS).unref();
+}
+
+function set(...flags: string[]): void {
+  process.getBuiltinModule('node:v8').setFlagsFromString(flags.join(' '));
 }

@@ -40,8 +40,17 @@ export class Brokers extends Store implements Topology {
   readonly recordServers = this.map<Server, true>('listeners', MAX_BROKER_ADDRESSES);
   /** The node whose partitions each server served as their leader; null if it served the partitions of several leaders. */
   readonly #leaders = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
+  #lastAdvertised: readonly Listener[] = [];
 
-  advertised({ clusterId, nodeId, host, port }: Listener): void {
+  /** Records the listeners of one message. Most messages repeat those of the one before. */
+  advertised(listeners: readonly Listener[]): void {
+    const last = this.#lastAdvertised;
+    if (listeners.length === last.length && listeners.every((each, index) => isSameListener(each, last[index] as Listener))) return;
+    this.#lastAdvertised = listeners;
+    for (const listener of listeners) this.#add(listener);
+  }
+
+  #add({ clusterId, nodeId, host, port }: Listener): void {
     if (clusterId !== null) this.clusterIds.set(clusterId, true);
     const note = (brokers: Map<string, BrokerIdentity>, key: string) => {
       if (clusterId !== null || !brokers.has(key)) brokers.set(key, nodeOf(clusterId, nodeId));
@@ -180,6 +189,10 @@ export class Brokers extends Store implements Topology {
 
 function textOf(node: BrokerIdentity | null): number {
   return textLength(node?.clusterId);
+}
+
+function isSameListener(one: Listener, other: Listener): boolean {
+  return one.nodeId === other.nodeId && one.host === other.host && one.port === other.port && one.clusterId === other.clusterId;
 }
 
 function mayBeSame(oneId: string | null, otherId: string | null): boolean {

@@ -48,9 +48,8 @@ export const bootstraps: Reader = {
     if (clusterId) model.clustersAt.seen(origin.server, clusterId, origin);
     if (clusterId) model.clustersOf.seen(origin.client, clusterId, origin);
     for (const { host } of response.brokers) model.lookups.advertise(host, origin);
-    const brokers = response.brokers.map(({ nodeId, host, port }) => ({ nodeId, address: endpointOf(host, port) }));
-    if (origin.client.isBootstrapped || brokers.length === 0) return;
-    const bootstrap = model.unfinished.ensure(origin.client, () => newBootstrap(origin, brokers.slice(0, LISTED_ADDRESSES)));
+    if (origin.client.isBootstrapped || response.brokers.length === 0) return;
+    const bootstrap = model.unfinished.ensure(origin.client, () => newBootstrap(origin, response.brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.
     if (response.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
@@ -69,8 +68,9 @@ function isRemote({ client, server }: Origin): boolean {
   return !isLoopback(client.host) && client.host !== server.host;
 }
 
-function newBootstrap(origin: Origin, brokers: readonly { readonly address: string }[]): Bootstrap {
-  const advertised = brokers.map(({ address }) => {
+function newBootstrap(origin: Origin, brokers: readonly { readonly host: string; readonly port: number }[]): Bootstrap {
+  const advertised = brokers.map((broker) => {
+    const address = endpointOf(broker.host, broker.port);
     const host = hostOf(address);
     return { address, host, port: portOf(address), isLoopback: isLoopback(address), isName: isIP(host) === 0 };
   });

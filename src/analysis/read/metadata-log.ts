@@ -37,7 +37,7 @@ function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }:
   if (registered) {
     const { brokerId: nodeId, endPoints } = registered;
     servers.announcements.push({ kind: 'start', nodeId, server, at });
-    for (const { host, port } of endPoints) brokers.advertised({ clusterId: brokers.clusterOf(server), nodeId, host, port });
+    brokers.advertised(endPoints.map(({ host, port }) => ({ clusterId: brokers.clusterOf(server), nodeId, host, port })));
   }
   if (changed?.inControlledShutdown === IN_CONTROLLED_SHUTDOWN)
     servers.announcements.push({ kind: 'shutdown', nodeId: changed.brokerId, server, at });

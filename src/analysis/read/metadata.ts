@@ -3,7 +3,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
-import { endpointOf } from '../model/brokers.ts';
+import { endpointOf, type Listener } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { PartitionState } from '../model/topics.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -21,30 +21,31 @@ export const names: Reader = {
     const response = partialViewOf<'MetadataResponse'>(decoded.response);
     const { clusterId = null } = response;
     if (clusterId !== null) brokers.noteClusterOf(origin.server, clusterId);
+    const listeners: Listener[] = [];
     for (const { nodeId = -1, host = '', port } of response.brokers ?? [])
-      if (port !== undefined) brokers.advertised({ clusterId, nodeId, host, port });
+      if (port !== undefined) listeners.push({ clusterId, nodeId, host, port });
+    brokers.advertised(listeners);
     for (const { topicId, name = null } of response.topics ?? []) topics.named(topicId, name, origin.server);
   },
   DescribeCluster({ origin, response }, { brokers }) {
     if (response?.errorCode !== 0) return;
     const { clusterId, endpointType = BROKER_ENDPOINTS } = response;
     brokers.noteClusterOf(origin.server, clusterId);
-    for (const { brokerId: nodeId, host, port } of response.brokers) {
-      if (endpointType === BROKER_ENDPOINTS) brokers.advertised({ clusterId, nodeId, host, port });
-      else brokers.noteController({ clusterId, nodeId, host, port });
-    }
+    const listeners = response.brokers.map(({ brokerId: nodeId, host, port }) => ({ clusterId, nodeId, host, port }));
+    if (endpointType === BROKER_ENDPOINTS) brokers.advertised(listeners);
+    else for (const listener of listeners) brokers.noteController(listener);
   },
   // Unlike Metadata, these two have all listeners of a broker.
   UpdateMetadata({ origin, request }, { brokers }) {
     const clusterId = brokers.clusterOf(origin.server);
     for (const { id: nodeId, endpoints = [] } of request?.liveBrokers ?? [])
-      for (const { host, port } of endpoints) brokers.advertised({ clusterId, nodeId, host, port });
+      brokers.advertised(endpoints.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
   BrokerRegistration({ origin, request, response }, { brokers }) {
     if (request === null || response?.errorCode !== 0) return;
     const { clusterId, brokerId: nodeId } = request;
     brokers.noteClusterOf(origin.server, clusterId);
-    for (const { host, port } of request.listeners) brokers.advertised({ clusterId, nodeId, host, port });
+    brokers.advertised(request.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
   DescribeConfigs({ origin, response }, { brokers }) {
     for (const result of response?.results ?? [])

@@ -85,7 +85,7 @@ function readNamedLeaders(
   }
   // The list is incomplete, so a node on the server's own host would seem to be the only one there.
   for (const { nodeId, host, port } of response?.nodeEndpoints ?? [])
-    if (host !== origin.server.host) brokers.advertised({ clusterId: brokers.clusterOf(origin.server), nodeId, host, port });
+    if (host !== origin.server.host) brokers.advertised([{ clusterId: brokers.clusterOf(origin.server), nodeId, host, port }]);
 }
 
 /**

@@ -7,7 +7,7 @@ type Advertised = readonly [nodeId: number, host: string, port?: number, cluster
 
 function brokersOf(...listeners: readonly Advertised[]): Brokers {
   const brokers = new Brokers(new Limits());
-  for (const [nodeId, host, port = 9092, clusterId = 'a'] of listeners) brokers.advertised({ nodeId, host, port, clusterId });
+  for (const [nodeId, host, port = 9092, clusterId = 'a'] of listeners) brokers.advertised([{ nodeId, host, port, clusterId }]);
   return brokers;
 }
 

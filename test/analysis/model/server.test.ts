@@ -32,7 +32,7 @@ for (const [title, asked, count, names] of cases) {
 
 test('brokers behind one address are told apart by the names that they advertise', (t) => {
   const [directory, brokers] = [new ServerDirectory(new Limits()), new Brokers(new Limits())];
-  for (const nodeId of [0, 1]) brokers.advertised({ clusterId: 'a', nodeId, host: `b${nodeId}.example`, port: 9093 });
+  for (const nodeId of [0, 1]) brokers.advertised([{ clusterId: 'a', nodeId, host: `b${nodeId}.example`, port: 9093 }]);
   const servers = ['bootstrap.example', 'b1.example', 'b0.example', null].map((name, stream) => directory.connected(ADDRESS, stream, name));
   t.deepEqual(
     servers.map((server) => brokers.nodeAt(server)),
