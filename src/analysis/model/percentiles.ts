@@ -6,6 +6,8 @@ const STEPS = 1 << STEP_BITS;
 const FINEST_NANOS = 512;
 const HIGHEST_NANOS = 24 * 3600 * 1e9;
 const WAITING_STEPS = 512;
+/** A list of this many steps takes about as much memory as a histogram's pages. */
+const MAX_SPARSE_VALUES = 4096;
 const NANOS_PER_MICRO = 1e3;
 
 /**
@@ -29,6 +31,14 @@ export class TimeHistogram {
     if (this.#waitingCount === WAITING_STEPS) this.#countWaiting();
     this.#total += count;
     if (nanos > this.#max) this.#max = nanos;
+  }
+
+  include(other: TimeHistogram): void {
+    other.#countWaiting();
+    for (const [index, page] of other.#pages.entries())
+      for (let at = 0; page !== undefined && at < STEPS; at++) this.#count(index * STEPS + at, page[at] as number);
+    this.#total += other.#total;
+    this.#max = Math.max(this.#max, other.#max);
   }
 
   #countWaiting(): void {
@@ -66,31 +76,45 @@ export class TimeHistogram {
   }
 }
 
-/** The steps of a {@link TimeHistogram} that are used, for where there are many histograms with few values each. */
+/** A {@link TimeHistogram} that takes little memory while it has few values, for where there are many histograms. */
 export class SparseTimeHistogram {
-  readonly #counts = new Map<number, number>();
+  /** The step of each value, until there are too many. */
+  #steps: number[] = [];
+  #dense: TimeHistogram | null = null;
   #max = 0;
 
   record(nanos: number): void {
     if (!(nanos >= 0)) return;
-    const step = stepOf(nanos);
-    this.#counts.set(step, (this.#counts.get(step) ?? 0) + 1);
     if (nanos > this.#max) this.#max = nanos;
+    if (this.#dense !== null) this.#dense.record(nanos);
+    else if (this.#steps.push(stepOf(nanos)) > MAX_SPARSE_VALUES) this.#makeDense();
   }
 
   include(other: SparseTimeHistogram): void {
-    for (const [step, count] of other.#counts) this.#counts.set(step, (this.#counts.get(step) ?? 0) + count);
+    if (other.#dense !== null) other.#addTo(this.#dense ?? this.#makeDense());
+    for (const step of other.#steps) this.record(startOf(step));
     this.#max = Math.max(this.#max, other.#max);
   }
 
   /** The percentiles that one {@link TimeHistogram} of all their values has. */
   static percentilesOf(all: readonly SparseTimeHistogram[]): Percentiles | null {
     const sum = new TimeHistogram();
-    for (const each of all) {
-      for (const [step, count] of each.#counts) sum.record(startOf(step), count);
-      sum.record(each.#max, 0);
-    }
+    for (const each of all) each.#addTo(sum);
     return sum.percentiles();
+  }
+
+  #makeDense(): TimeHistogram {
+    const dense = new TimeHistogram();
+    this.#addTo(dense);
+    this.#steps = [];
+    this.#dense = dense;
+    return dense;
+  }
+
+  #addTo(sum: TimeHistogram): void {
+    for (const step of this.#steps) sum.record(startOf(step));
+    sum.record(this.#max, 0);
+    if (this.#dense !== null) sum.include(this.#dense);
   }
 }
 

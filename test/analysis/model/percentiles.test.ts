@@ -1,6 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import test from 'ava';
-import { TimeHistogram } from '../../../src/analysis/model/percentiles.ts';
+import { SparseTimeHistogram, TimeHistogram } from '../../../src/analysis/model/percentiles.ts';
+import { Random } from '../../bench/random.ts';
 import { fc } from '../../helpers/seeded.ts';
 
 test('nothing measured has no percentiles', (t) => {
@@ -45,4 +46,21 @@ test("percentiles are those of Node's HdrHistogram", (t) => {
     );
     t.deepEqual<unknown, unknown>(ours.percentiles(), { p50, p95, p99, max });
   }
+});
+
+test('sparse histograms, small or large, add up to the percentiles of one histogram', (t) => {
+  const lengths = fc.array(fc.constantFrom(0, 1, 50, 4096, 4097, 9000), { minLength: 1, maxLength: 4 });
+  const property = fc.property(lengths, fc.integer(), (counts, seed) => {
+    const [random, whole, merged] = [new Random(seed), new TimeHistogram(), new SparseTimeHistogram()];
+    const parts = counts.map((count) => {
+      const part = new SparseTimeHistogram();
+      for (const nanos of Array.from({ length: count }, () => Math.round(random.logarithmic(1, 1e11))))
+        for (const histogram of [part, whole]) histogram.record(nanos);
+      merged.include(part);
+      return part;
+    });
+    t.deepEqual(SparseTimeHistogram.percentilesOf(parts), whole.percentiles());
+    t.deepEqual(SparseTimeHistogram.percentilesOf([merged]), whole.percentiles());
+  });
+  fc.assert(property, { numRuns: 30 });
 });

@@ -1,3 +1,4 @@
+import { interned } from '../../../base/collections.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -5,9 +6,9 @@ import { ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { batchesOf } from '../partitions.ts';
 import type { Reader } from '../reader.ts';
 import type { Session } from '../session.ts';
-import { producedPartitions } from './partitions.ts';
 import { asksForAllTopics } from './requests.ts';
 
 /** What one connection has carried. */
@@ -26,13 +27,11 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
 
   function behaviourOf({ client, first }: Origin): ClientBehaviour | undefined {
     if (!choice.hasClient(client) || !scope.overlaps(first)) return undefined;
-    if (!behaviours.has(client)) behaviours.set(client, new ClientBehaviour());
-    return behaviours.get(client);
+    return interned(behaviours, client, () => new ClientBehaviour());
   }
 
   function used(behaviour: ClientBehaviour, session: Session, hasProduced: boolean, waitMillis: number): void {
-    const use = uses.get(session) ?? { hasProduced, waitMillis, isCounted: false };
-    uses.set(session, use);
+    const use = interned(uses, session, () => ({ hasProduced, waitMillis, isCounted: false }));
     use.hasProduced ||= hasProduced;
     use.waitMillis = Math.max(use.waitMillis, waitMillis);
     if (!use.hasProduced || use.waitMillis === 0) return;
@@ -55,8 +54,12 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
       const sinceFetch = elapsed(heldUntil.get(exchange.session) ?? null, exchange.origin.first);
       if (sinceFetch < 0) behaviour.producesDuringFetch++;
       else if (sinceFetch <= RIGHT_AFTER_MILLIS) behaviour.producesAfterFetch++;
-      for (const { event } of producedPartitions(exchange, () => true))
-        if (event.batches.baseTimestamp > 0) behaviour.sentBatch(exchange.origin, event.batches.baseTimestamp);
+      for (const { partitions } of exchange.requestOutline?.topics ?? []) {
+        for (const data of partitions) {
+          const { baseTimestamp } = batchesOf(exchange.decoded, 'request', data);
+          if (baseTimestamp > 0) behaviour.sentBatch(exchange.origin, baseTimestamp);
+        }
+      }
     },
 
     Fetch({ origin, session, requestOutline }) {

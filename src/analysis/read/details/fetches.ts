@@ -1,8 +1,8 @@
-import { contentBytes } from '../../../protocol/decode/content.ts';
+import { interned } from '../../../base/collections.ts';
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import type { PartitionOutline } from '../../../protocol/decode/outline.ts';
-import { BatchHeaders } from '../../../protocol/decode/records/batch-headers.ts';
-import { auxAt, NO_ENTRY } from '../../../protocol/decode/walk.ts';
+import { headersAt } from '../../../protocol/decode/records/batch-headers.ts';
+import { NO_ENTRY } from '../../../protocol/decode/walk.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { ClientOffsets } from '../../model/details/partitions.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -25,8 +25,7 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
     Fetch({ origin, decoded, session, requestOutline: request, responseOutline: response }) {
       if (request === null || (request.replicaId ?? -1) >= 0 || decoded.isOfMetadataLog || !scope.overlaps(origin.first, null)) return;
       const isInWindow = scope.overlaps(origin.first);
-      const positions = positionsBySession.get(session) ?? new ByPartition<Position>();
-      positionsBySession.set(session, positions);
+      const positions = interned(positionsBySession, session, () => new ByPartition<Position>());
       const positionOf = (topic: string, partition: number) => {
         let position = positions.get(topic, partition);
         if (position?.offsets.origin.client !== origin.client) {
@@ -60,8 +59,7 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
 /** `isScanned`: the frame has `omittedBytes`, so its records fields hold only batch headers. */
 function readBatches({ offset, offsets }: Position, response: Decoded, { records }: PartitionOutline, isScanned: boolean): void {
   if (records === NO_ENTRY) return;
-  const start = response.origin + auxAt(response, records);
-  const batch = new BatchHeaders(response.bytes, start, start + contentBytes(response, records), isScanned);
+  const batch = headersAt(response, records, isScanned);
   while (batch.next()) {
     if (batch.isControl || batch.records === 0) continue;
     offsets.times.add(batch.records, batch.hasCreateTimes ? batch.baseTimestamp : -1, batch.maxTimestamp);

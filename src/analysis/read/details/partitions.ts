@@ -1,4 +1,4 @@
-import type { TopicOutline } from '../../../protocol/decode/outline.ts';
+import type { PartitionOutline, TopicOutline } from '../../../protocol/decode/outline.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
@@ -17,20 +17,23 @@ const listedKinds = new Map<number, OffsetKind>([
 ]);
 
 /** What a Produce sent to each partition of the chosen topics, and what became of it. */
-export function* producedPartitions(exchange: ReadExchange, isChosen: (topic: TopicOutline) => boolean) {
+export function producedPartitions(exchange: ReadExchange, isChosen: (topic: TopicOutline) => boolean) {
   const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
-  if (request === null || request.acks === null) return;
+  const all: { readonly event: Produced; readonly data: PartitionOutline }[] = [];
+  if (request === null || request.acks === null) return all;
   let results: ReturnType<typeof resultsOf> | undefined;
-  for (const { topic, partitions } of request.topics.filter(isChosen)) {
+  for (const sent of request.topics) {
+    if (!isChosen(sent)) continue;
+    const { topic } = sent;
     results ??= response === null ? undefined : resultsOf(response);
-    for (const data of partitions) {
+    for (const data of sent.partitions) {
       const { partition } = data;
       const { errorCode = null, offset: baseOffset = -1, logStartOffset = -1 } = results?.(topic, partition) ?? {};
       const batches = batchesOf(decoded, 'request', data);
-      const event: Produced = { origin, topic, partition, acks: request.acks, batches, errorCode, baseOffset, logStartOffset };
-      yield { event, data };
+      all.push({ event: { origin, topic, partition, acks: request.acks, batches, errorCode, baseOffset, logStartOffset }, data });
     }
   }
+  return all;
 }
 
 /** Reads what the subject's producers sent, which offsets its clients were told, and the sizes of its partitions. */
