@@ -14,7 +14,7 @@ export interface LastValueRow extends ResourceMembers, KnownValue {
   readonly isSensitive: boolean;
   /** The time of the last response that had the value, or of the accepted change that set it. */
   readonly lastSeen: Time | null;
-  /** A later change may have replaced the value, and the new one is not known. Also true if its topic was deleted. */
+  /** A later change may have replaced the value, and the new one is not known. Also true if its topic was deleted. @added */
   readonly isOutdated: boolean;
 }
 
