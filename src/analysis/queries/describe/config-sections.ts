@@ -220,11 +220,13 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
   const empty = parts.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
   if (empty.length === 0) return undefined;
   const partial = empty.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
+  const resources = message`${say.number(empty.length)} of ${say.counted(parts.length, 'resource')}`;
+  const whose =
+    partial === empty.length ? plain(partial === 1 ? 'its keys' : 'their keys') : message`the keys of ${say.number(partial)} of them`;
   return say.joined(
     '; ',
-    message`${isForKey ? 'no matching key seen' : 'none seen at the end'} for ${say.number(empty.length)} of ${say.counted(parts.length, 'resource')}`,
-    partial > 0 &&
-      message`not all keys of ${partial === empty.length ? plain(partial === 1 ? 'it' : 'them') : message`${say.number(partial)} of them`} were described`,
+    isForKey ? message`no matching key was seen for ${resources}` : message`the last known values of ${resources} include no override`,
+    partial > 0 && message`not all of ${whose} were described`,
   );
 }
 

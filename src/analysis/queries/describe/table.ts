@@ -19,7 +19,7 @@ export interface Column<Item> {
   readonly isExtra?: true;
   /** The cell names the item. In a table that is too long, items that differ only in such cells share a row. */
   readonly isName?: true;
-  /** A column without any value is left out. If it is expected, the section says that it was not seen. */
+  /** A column without any value is left out. If it is expected, the section names it. */
   readonly isExpected?: true;
 }
 
@@ -54,7 +54,8 @@ export function table<Item>(
   const notes = say.joined(
     '; ',
     !!note?.length && note,
-    unseen.length > 0 && message`${say.listed(unseen.map((heading) => plain(`"${heading}"`)))} not seen`,
+    unseen.length > 0 &&
+      message`the capture has no values for ${plain(unseen.length === 1 ? 'the column' : 'the columns')} ${say.listed(unseen.map((heading) => plain(`"${heading}"`)))}`,
   );
   return {
     title,
