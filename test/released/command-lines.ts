@@ -34,6 +34,8 @@ const elsewhere: Readonly<Record<string, string>> = {
   'findings/one-group-for-two-topics.pcap.gz': 'test/data/findings/one-group-for-two-topics.pcap.gz',
   'findings/restart-waits-for-the-dead.pcap.gz': 'test/data/findings/restart-waits-for-the-dead.pcap.gz',
   'findings/healthy-at-client.pcap.gz': 'test/data/findings/healthy-at-client.pcap.gz',
+  'findings/share-lock-runs-out.pcap.gz': 'test/data/findings/share-lock-runs-out.pcap.gz',
+  'findings/share-poison-record.pcap.gz': 'test/data/findings/share-poison-record.pcap.gz',
   'findings/transaction-outlives-its-timeout.pcap.gz': 'test/data/findings/transaction-outlives-its-timeout.pcap.gz',
   'network/far-at-client.pcap.gz': 'test/data/network/far-at-client.pcap.gz',
   'network/loss-at-client.pcap.gz': 'test/data/network/loss-at-client.pcap.gz',
