@@ -1,3 +1,4 @@
+import { IS_WINDOWS } from '../base/platform/is-windows.ts';
 import { unwrapped } from '../base/text/no-break.ts';
 import { columnsOf } from './text.ts';
 
@@ -14,9 +15,12 @@ export function wrapText(text: string, columns: number): string[] {
   return wrapWords(text, columns, piecesOf);
 }
 
-/** Wraps a command from `commandText` with backslash continuations, so that sh reads it as one line. Words are never split. */
-export function wrapCommand(command: string, columns: number): string[] {
-  if (columnsOf(unwrapped(command)) <= columns) return [unwrapped(command)];
+/**
+ * Wraps a command from `commandText` with backslash continuations, so that sh reads it as one line. Words are never split. On Windows it
+ * stays one line, because cmd.exe and PowerShell have no continuation in common.
+ */
+export function wrapCommand(command: string, columns: number, isWindows = IS_WINDOWS): string[] {
+  if (isWindows || columnsOf(unwrapped(command)) <= columns) return [unwrapped(command)];
   const lines = wrapWords(command, columns - CONTINUATION.length, (word) => [word]);
   return lines.map((line, index) => (index === lines.length - 1 ? line : line + CONTINUATION));
 }

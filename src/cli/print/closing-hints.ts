@@ -1,5 +1,5 @@
-import { commandText } from '../../base/text/shell.ts';
 import { safeText } from '../../output/safe-text.ts';
+import { commandText } from '../../output/shell.ts';
 import { paint } from '../../output/theme.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import { apiKeysOf, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';

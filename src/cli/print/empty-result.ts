@@ -1,10 +1,10 @@
 import { withOptions } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import { countText, many } from '../../base/text/quantities.ts';
-import { commandText } from '../../base/text/shell.ts';
 import { isoTime } from '../../contract/time.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { Filter } from '../../filters/filter.ts';
+import { commandText } from '../../output/shell.ts';
 import { wrapText } from '../../output/wrap.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';

@@ -2,10 +2,10 @@ import type { Scope } from '../../analysis/scope/scope.ts';
 import { filterWords, type OptionWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import { counted } from '../../base/text/quantities.ts';
-import { commandText } from '../../base/text/shell.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { Filter } from '../../filters/filter.ts';
+import { commandText } from '../../output/shell.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
 import type { Run } from '../run/run.ts';
 
@@ -31,8 +31,16 @@ export function filterHints(filter: Filter, span: TimeSpan, { redactor }: Run): 
   const covered = span.lastTime === null && span.firstTime !== null ? `begins at ${times.beginning()}` : `covers ${times.span()}`;
   return [
     ...(filter.window === null ? [] : [`The capture ${covered}.`]),
+    ...spaceHints(filter.options),
     ...(redactor ? [] : filter.misses.flatMap((each) => each.hints())),
   ];
+}
+
+/** Names may contain spaces, so a list that lost its commas in PowerShell can't be told from one name. */
+function spaceHints({ clientId, principal, group, resource }: Filter['options']): string[] {
+  return filterWords({ clientId, principal, group, resource })
+    .filter(([, value = '']) => /[^ ,] +[^ ,]/.test(value) && !/\/[a-z]*$/.test(value))
+    .map(([option]) => `${option} took its spaces as part of a name. PowerShell turns commas into spaces unless they are quoted: "a,b".`);
 }
 
 /** The message for a filter that matched nothing. Empty if something matched. */

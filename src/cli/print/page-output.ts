@@ -31,7 +31,9 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
     read: (pass: Pass) => run.read(pass),
     onAnalysed(scope: Scope) {
       isAnalysisInterrupted = run.isInterrupted;
-      if (filter !== null) heading = noMatchLines(scope, run).join(' ') || filterHeading(filter, hiddenProblems(scope), run);
+      const noMatch = noMatchLines(scope, run);
+      run.note(noMatch.map((line, at) => (at === 0 ? line : `  ${line}`)));
+      if (filter !== null) heading = noMatch.join(' ') || filterHeading(filter, hiddenProblems(scope), run);
     },
     readAgain: inputs.canReadAgain ? readAgain : null,
   };

@@ -1,5 +1,4 @@
 import { unwrapped } from '../../base/text/no-break.ts';
-import { commandText } from '../../base/text/shell.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
@@ -7,6 +6,7 @@ import type { Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
+import { commandText } from '../../output/shell.ts';
 import type { Redactor } from '../../redact/redactor.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { captureOptions } from '../arguments/options.ts';

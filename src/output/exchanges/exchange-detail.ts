@@ -1,11 +1,11 @@
 import { counted, exactMillisText } from '../../base/text/quantities.ts';
-import { commandText } from '../../base/text/shell.ts';
 import { captureName } from '../../contract/capture-name.ts';
 import type { ExchangeDetail, FramePacket } from '../../contract/exchange-detail.ts';
 import { exchangeDetailRecord } from '../../contract/exchange-detail-record.ts';
 import { exchangeId } from '../../contract/exchange-id.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Frame } from '../../pipeline/kafka/exchange.ts';
+import { commandText } from '../shell.ts';
 import { paint } from '../theme.ts';
 import { timeText } from '../time.ts';
 import { wrapCommand } from '../wrap.ts';

@@ -1,4 +1,5 @@
-import { nonBreaking } from './no-break.ts';
+import { IS_WINDOWS } from '../base/platform/is-windows.ts';
+import { nonBreaking } from '../base/text/no-break.ts';
 
 // Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No word may be able to start a
 // command in sh, fish, PowerShell or cmd.exe, and these shells have no escape character in common.
@@ -11,14 +12,22 @@ const ACTIVE_IN_DOUBLE_QUOTES = /["“”„$`!%\p{Cc}]|\\(\\|$)/u;
 const ACTIVE_IN_SINGLE_QUOTES = /['‘’‚‛"&|<>%\p{Cc}]|\\(\\|$)/u;
 /** A pattern that the user typed is kept, even with `|`: `exactPattern` escapes these characters in names from a capture. */
 const USER_REGEX = /^([\w-]+[:=])*\/[^'‘’‚‛\p{Cc}]*\/[imsu]*$/u;
+/**
+ * Double quotes are the only ones that cmd.exe and PowerShell share. In them cmd.exe expands `%` and `!`, and PowerShell `$`, unless no name
+ * can follow it, as in `/^a$/` and `\\host\c$\a.pcap`. A last `\` would escape the closing quote (CommandLineToArgvW). PowerShell before 7.3
+ * drops an empty word.
+ */
+const UNQUOTABLE_ON_WINDOWS = /["“”„`!%\p{Cc}]|\$[^/\\.|) ]|\\$|^$/u;
 
 /**
  * A command line that is safe in all of these shells. A word that can't be quoted safely, such as an odd file name, becomes a placeholder.
+ * On Windows it gives the same arguments in cmd.exe and PowerShell.
  *
  * An option and its value are never wrapped onto separate lines: only sh and fish continue a line after a backslash, and the other shells
  * would run the value as a command.
  */
-export function commandText(words: readonly string[]): string {
+export function commandText(words: readonly string[], isWindows = IS_WINDOWS): string {
+  const quoted = isWindows ? quotedForWindows : quotedForUnix;
   let text = '';
   for (const [at, word] of words.entries()) {
     const isValue = /^-[\w-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-');
@@ -27,7 +36,13 @@ export function commandText(words: readonly string[]): string {
   return text.slice(1);
 }
 
-function quoted(word: string): string {
+/** PowerShell reads words with commas as an array, which npm's launcher passes on with spaces instead. It also splits `-a.b`. */
+function quotedForWindows(word: string): string {
+  if (NEEDS_NO_QUOTES.test(word) && !/,|^-.*[.:]/.test(word)) return word;
+  return UNQUOTABLE_ON_WINDOWS.test(word) ? 'NAME' : `"${word}"`;
+}
+
+function quotedForUnix(word: string): string {
   if (NEEDS_NO_QUOTES.test(word)) return word;
   if (!ACTIVE_IN_DOUBLE_QUOTES.test(word)) return `"${word}"`;
   return !ACTIVE_IN_SINGLE_QUOTES.test(word) || USER_REGEX.test(word) ? `'${word}'` : 'NAME';
