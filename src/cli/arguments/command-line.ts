@@ -67,7 +67,7 @@ function parserOf(options: OptionTable, command: Command): Argv {
 /** The value of an option that was given once or more. */
 function optionValue(
   name: string,
-  { array, isList, choices, synonyms, coerce }: Option,
+  { array, isList, listSpaces, choices, synonyms, coerce }: Option,
   given: readonly string[],
   command: Command,
 ): unknown {
@@ -77,9 +77,10 @@ function optionValue(
   if (values.length > 1 && !isList)
     throwIfProblem(`--${name} is given twice${name === 'redact' ? '' : `, as ${values.join(' and as ')}`}: leave one out`);
   if (values.length > 1 && values.some((value) => REGEX.test(value)))
-    throwIfProblem(`--${name} is given twice, and a regular expression stands alone: write one, as in --${name} '/a|b/'`);
+    throwIfProblem(`--${name} is given twice, and a regular expression stands alone: write one, as in --${name} "/a|b/"`);
   // `--error` alone asks for any error.
-  const value = values.includes('') ? '' : values.join(',');
+  const joined = values.includes('') ? '' : values.join(',');
+  const value = listSpaces === undefined || REGEX.test(joined) ? joined : joined.replaceAll(listSpaces, ',');
   if (choices !== undefined && !choices.includes(value)) throwIfProblem(unknownChoice(name, choices, value, command));
   return coerce === undefined ? value : coerce(value);
 }

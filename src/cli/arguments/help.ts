@@ -1,3 +1,4 @@
+import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import { wrapText } from '../../output/wrap.ts';
 import { type Command, OPTION_GROUPS, type Option } from './command.ts';
 import { DEFAULT_COMMAND, NAMED_COMMANDS } from './commands.ts';
@@ -88,9 +89,9 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   explain NAME                what an API, config, error or finding means
 
   -f line                     one line for each exchange; also tree, ndjson
-  -i eth0 --filter 'port 9092'    capture live instead of reading files
+  -i eth0 --filter "port 9092"    capture live instead of reading files
   --topic orders              only this topic; also --group, --resource broker:1
-  --key retention.ms          only this config; also '*.ms'
+  --key retention.ms          only this config; also "*.ms"
   --client-id billing         only this client; --error: only its errors
   --since 18:15 --until 18:20     only this time range
   --api all                   every Kafka API, not only DescribeConfigs
@@ -124,6 +125,8 @@ function usageOf(command: Command): string {
   return `Usage: ${lines.join('\n       ')}`;
 }
 
-function examplesOf({ examples }: Command): string[] {
-  return examples.map(([example, about]) => `  ${example.replace('$0', 'kafka-dissect')}\n      ${about}`);
+/** On Windows each example is one line, as in `wrapCommand`. */
+export function examplesOf({ examples }: Command, isWindows = IS_WINDOWS): string[] {
+  const lines = (example: string) => (isWindows ? example.replaceAll(/\\\n */g, '') : example);
+  return examples.map(([example, about]) => `  ${lines(example).replace('$0', 'kafka-dissect')}\n      ${about}`);
 }

@@ -13,7 +13,14 @@ const flag = (group: OptionGroup, describe: string) => ({ type: 'boolean', group
 const value = (group: OptionGroup, valueName: string, describe: string) =>
   ({ type: 'string', requiresArg: true, group, valueName, describe }) as const;
 const filter = (valueName: string, describe: string) => value('Filters', valueName, describe);
-const listFilter = (valueName: string, describe: string) => ({ ...filter(valueName, describe), isList: true });
+/** A list of names that may contain spaces. */
+const namesFilter = (valueName: string, describe: string) => ({ ...filter(valueName, describe), isList: true });
+const listFilter = (valueName: string, describe: string, listSpaces = /(?<=[^ ,]) +(?=[^ ,])/g) => ({
+  ...namesFilter(valueName, describe),
+  listSpaces,
+});
+/** The name of a group may contain spaces, so only those before a type separate resources. */
+const BEFORE_RESOURCE = /(?<=[^ ,]) +(?=(?:topic|group|broker|broker-logger|client-metrics):)/gi;
 
 /** The help lists the choices after the description. */
 function outputChoice<const Choice extends string>(valueName: string, choices: readonly Choice[], describe: string) {
@@ -41,7 +48,7 @@ export const captureOptions = {
     ...value('Input', 'NAME', 'Capture from this network interface instead of reading files (needs tcpdump or dumpcap)'),
     alias: 'i',
   },
-  filter: { ...value('Input', 'EXPRESSION', "With --interface: capture only these packets, as in 'port 9092'"), implies: 'interface' },
+  filter: { ...value('Input', 'EXPRESSION', 'With --interface: capture only these packets, as in "port 9092"'), implies: 'interface' },
   keylog: {
     ...value('Input', 'FILE', 'Decrypt TLS with the secrets in this key log, as SSLKEYLOGFILE or a Java agent writes it; may be repeated'),
     array: true,
@@ -67,17 +74,21 @@ export const captureOptions = {
 
 /** Each is a member of the library's `FilterOptions`. */
 export const filterOptions = {
-  'client-id': listFilter('IDS', "Only these client ids: a name, a pattern ('app-*') or a /regex/"),
-  principal: listFilter('USERS', "Only connections that were seen to log in as these users: alice, User:alice, 'svc-*'"),
+  'client-id': namesFilter('IDS', 'Only these client ids: a name, a pattern ("app-*") or a /regex/'),
+  principal: namesFilter('USERS', 'Only connections that were seen to log in as these users: alice, User:alice, "svc-*"'),
   client: listFilter('ADDRESSES', 'Only clients at these addresses: 10.0.0.9, 10.0.0.0/8, 2001:db8::/32, 10.0.0.9:51234'),
   server: listFilter('ADDRESSES', 'Only brokers at these addresses or ports: 10.0.0.1:9092, 9092'),
-  resource: listFilter('TYPE:NAME', "Only these resources: topic:orders, broker:1, group:'app-*', or of any type 'orders*'"),
+  resource: listFilter(
+    'TYPE:NAME',
+    'Only these resources: topic:orders, broker:1, "group:app-*", or of any type "orders*"',
+    BEFORE_RESOURCE,
+  ),
   topic: listFilter(
     'NAMES',
     'Only these topics: short for --resource topic:NAME. NDJSON prints each matching exchange whole, including its other topics; --rows config does not',
   ),
-  group: listFilter('NAMES', 'Only these consumer groups: short for --resource group:NAME'),
-  key: listFilter('KEYS', "Only these config keys: retention.ms, 'retention.*', /\\.ms$/; the others are left out, and counted"),
+  group: namesFilter('NAMES', 'Only these consumer groups: short for --resource group:NAME'),
+  key: listFilter('KEYS', 'Only these config keys: retention.ms, "retention.*", "/\\.ms$/"; the others are left out, and counted'),
   'non-default': flag('Filters', "Only configs that don't have Kafka's default (with DescribeConfigs v0, some defaults may still appear)"),
   error: {
     ...listFilter('ERRORS', 'Only responses with an error: any, or these: 29, TOPIC_AUTHORIZATION_FAILED, TopicAuthorizationException'),
@@ -212,11 +223,11 @@ const {
 export const describeOptions = {
   ...unfiltered,
   topic: listFilter('NAME', 'Describe this topic. A pattern that matches several gives an index of them'),
-  group: listFilter('NAME', 'Describe this group'),
-  'client-id': listFilter('ID', 'Describe the clients with this client id'),
+  group: namesFilter('NAME', 'Describe this group'),
+  'client-id': namesFilter('ID', 'Describe the clients with this client id'),
   client: listFilter('ADDRESS', 'Describe the clients on this host'),
-  resource: listFilter('TYPE:NAME', 'Describe this resource: broker:1, broker:10.0.0.1:9092, topic:orders'),
-  key: listFilter('KEYS', "Show these config keys, also if they have their defaults: retention.ms, 'retention.*'"),
+  resource: listFilter('TYPE:NAME', 'Describe this resource: broker:1, broker:10.0.0.1:9092, topic:orders', BEFORE_RESOURCE),
+  key: listFilter('KEYS', 'Show these config keys, also if they have their defaults: retention.ms, "retention.*"'),
   full: flag('Output', 'Print all rows of each section, not only the 20 most important'),
   rows: rowsOption<DescribeRow['type']>([
     'finding',

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { Parser } from 'yargs/helpers';
 import { UsageError } from '../usage-error.ts';
 import { commandNamed, OPTIONS } from './commands.ts';
@@ -7,7 +8,7 @@ import { commandNamed, OPTIONS } from './commands.ts';
 /** tcpdump's -n and -l are accepted and ignored: we never resolve addresses, and always print each exchange at once. */
 const IGNORED_LETTERS = 'nl';
 /** Recognises the optional value of `--error`. A capture's name doesn't match, because it contains a dot or a slash, or is `-`. */
-const ERROR_VALUE = /^(?:(?:-\d+|\w+|[\w.]+\.\w+Exception)(?:,(?!$)|$))+$/;
+const ERROR_VALUE = /^(?:(?:-\d+|\w+|[\w.]+\.\w+Exception)(?:[, ](?!$)|$))+$/;
 
 /** Rewrites the command line with long options only. A value that looks like an option must be attached with `=`. */
 export function normalizeOptions(args: readonly string[]): string[] {
@@ -37,8 +38,13 @@ function withExplicitValue(word: string, next = ''): readonly string[] {
   const option = OPTIONS.get(name);
   if (option === undefined) return [word];
   if (option.type === 'boolean') return isOn(name, value) ? (option.means ?? [`--${name}=true`]) : [];
-  const takesNext = option.requiresArg || (name === 'error' && ERROR_VALUE.test(next) && !commandNamed(next));
+  const takesNext = option.requiresArg || (name === 'error' && isErrorValue(next));
   return [value === undefined && takesNext ? `--${name}` : `--${name}=${value ?? ''}`];
+}
+
+/** With spaces, a word is either a list from PowerShell or the name of a folder. */
+function isErrorValue(word: string): boolean {
+  return ERROR_VALUE.test(word) && !commandNamed(word) && !(word.includes(' ') && existsSync(word));
 }
 
 function isOn(name: string, value = 'true'): boolean {

@@ -74,7 +74,7 @@ export function listed(words: readonly unknown[], conjunction: 'and' | 'or'): st
 /** Says how to pass `text` if it is a tcpdump capture filter; otherwise null. */
 function captureFilterHint(text: string, command: Command): string | null {
   if (!CAPTURE_FILTER.test(text) || !('filter' in command.options)) return null;
-  return `write --filter '${text}' with --interface${adviceFor(command, [', or --server and --client for files']) ?? ''}`;
+  return `write --filter "${text}" with --interface${adviceFor(command, [', or --server and --client for files']) ?? ''}`;
 }
 
 /** The first of these texts that names only options of the command. */

@@ -15,6 +15,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { MAX_LEADING_TEXT_BYTES } from '../../limits.ts';
 import { UsageError } from '../usage-error.ts';
@@ -48,7 +49,9 @@ export class OutputFile {
   #temporary: string | null = null;
 
   /** Doesn't write yet. Throws {@link UsageError} if the file is one of the `inputs`, or if an HTML report would replace a capture. */
-  constructor(path: string, content: 'capture' | 'page', inputs: readonly string[], streams: Streams) {
+  constructor(given: string, content: 'capture' | 'page', inputs: readonly string[], streams: Streams) {
+    const device = windowsDevice(given);
+    const path = device ?? given;
     this.#streams = streams;
     this.#isStdout = path === '-';
     this.name = this.#isStdout ? 'stdout' : path;
@@ -60,7 +63,7 @@ export class OutputFile {
     const input = old?.isFile() || old?.isFIFO() ? inputs.find((each) => isSameFile(old, statOf(each, STDIN))) : undefined;
     if (input !== undefined)
       throw new UsageError(`${option} would write over ${input === '-' ? 'standard input' : input}, which is read: name another file`);
-    const isRegular = !this.#isStdout && !DESCRIPTOR.test(path) && (old === null || old.isFile());
+    const isRegular = !this.#isStdout && device === null && !DESCRIPTOR.test(path) && (old === null || old.isFile());
     this.#old = old;
     this.#target = isRegular ? this.#wrapErrors(() => writableTarget(path)) : null;
     // Opening a directory throws. Fail now rather than after reading the captures.
@@ -142,6 +145,12 @@ export class OutputFile {
       throw new OutputError(cause, this.name);
     }
   }
+}
+
+/** The path of a device such as NUL, or null. Given only the name, Node would create a file that Explorer can't delete (nodejs/node#47258). */
+export function windowsDevice(name: string, isWindows = IS_WINDOWS): string | null {
+  const [, device] = /^(?:\\\\\.\\)?(nul|con|prn|aux|com\d|lpt\d):?$/i.exec(name) ?? [];
+  return isWindows && device !== undefined ? `\\\\.\\${device}` : null;
 }
 
 /** The path `-` stands for the descriptor `standard`. Returns null if there is no such file. */

@@ -1,9 +1,8 @@
 import type { ChildProcessByStdio } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
-import { OutputError, writeAll } from './write-all.ts';
+import { OutputError, writeAll, writeStandard } from './write-all.ts';
 
-const STDOUT = 1;
 /** Defaults for a terminal that doesn't report its size. */
 const [ROWS, COLUMNS] = [24, 80];
 /**
@@ -53,7 +52,7 @@ export class Pager {
       this.#exceedsScreen = true;
       this.#child = startPager(this.#command);
     }
-    if (this.#child === null) writeAll(STDOUT, rest);
+    if (this.#child === null) writeStandard('stdout', rest);
     else send(this.#child.stdin, rest);
     return true;
   }

@@ -2,20 +2,20 @@ import { fstatSync } from 'node:fs';
 import { isPipe } from '../../base/platform/is-pipe.ts';
 import { Pager } from './pager.ts';
 import type { Streams } from './streams.ts';
-import { OutputError, writeAll } from './write-all.ts';
+import { OutputError, writeStandard } from './write-all.ts';
 
-const [STDIN, STDOUT, STDERR] = [0, 1, 2];
+const STDIN = 0;
 
 export class ProcessStreams implements Streams {
   readonly #pager = new Pager();
 
   readonly stdout = (bytes: Uint8Array): void => {
-    if (!this.#pager.write(bytes)) writeAll(STDOUT, bytes);
+    if (!this.#pager.write(bytes)) writeStandard('stdout', bytes);
   };
 
   readonly stderr = (text: string, isUrgent = false): void => {
     try {
-      if (!this.#pager.bufferStderr(text, isUrgent)) writeAll(STDERR, Buffer.from(text));
+      if (!this.#pager.bufferStderr(text, isUrgent)) writeStandard('stderr', Buffer.from(text));
     } catch (error) {
       // If stderr can't be written, there is nowhere to report that.
       if (!(error instanceof OutputError)) throw error;

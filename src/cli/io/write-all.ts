@@ -1,4 +1,5 @@
 import { writeSync } from 'node:fs';
+import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 
 /** How long to sleep before a full non-blocking pipe is tried again. The time doubles while it stays full, as when a person reads a page. */
 const [FIRST_RETRY_MILLIS, LONGEST_RETRY_MILLIS] = [1, 32];
@@ -43,6 +44,22 @@ export function writeAll(fd: number, bytes: Uint8Array, output = 'stdout'): void
       millis = Math.min(2 * millis, LONGEST_RETRY_MILLIS);
     }
   }
+}
+
+type StandardStreams = Readonly<Record<'stdout' | 'stderr', { readonly isTTY?: boolean; write(bytes: Uint8Array): unknown }>>;
+
+/**
+ * Like {@link writeAll}, for stdout or stderr. A Windows console reads the bytes of a descriptor in its own code page, so there they go
+ * through Node's stream, which converts them from UTF-8 and writes them before it returns (libuv, src/win/tty.c).
+ */
+export function writeStandard(
+  name: keyof StandardStreams,
+  bytes: Uint8Array,
+  isWindows = IS_WINDOWS,
+  streams: StandardStreams = process,
+): void {
+  if (isWindows && streams[name].isTTY) streams[name].write(Buffer.from(bytes));
+  else writeAll(name === 'stdout' ? 1 : 2, bytes, name);
 }
 
 function sleep(millis: number): void {

@@ -1,10 +1,12 @@
-import { readdirSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import { countText, many } from '../../base/text/quantities.ts';
 import { DESCRIBED_BYTES, isKeyLog, mayBeCapture } from '../../dissection/file-content.ts';
 import { textTest } from '../../filters/pattern.ts';
 import { MAX_FOLDER_ENTRIES } from '../../limits.ts';
 import { beginningOf } from '../io/file-beginning.ts';
+import { UsageError } from '../usage-error.ts';
 import { InputError } from './input-error.ts';
 
 /** Matches the file names of tcpdump and Wireshark, including rotated and compressed files: `kafka.pcap17`, `kafka.pcapng.gz`. */
@@ -29,7 +31,8 @@ export interface ResolvedWord {
 }
 
 /** Expands a pattern or a folder, and distinguishes key logs from captures by their content. */
-export async function resolveWord(word: string): Promise<ResolvedWord> {
+export async function resolveWord(given: string): Promise<ResolvedWord> {
+  const word = pathMeantBy(given);
   const resolved: ResolvedWord = { word, captures: [], keyLogs: [], notes: [] };
   for (const input of matches(inputNamed(word))) {
     if (input.kind === 'folder') await addFolder(input, resolved);
@@ -38,6 +41,18 @@ export async function resolveWord(word: string): Promise<ResolvedWord> {
   }
   resolved.notes.push(...resolved.keyLogs.map((name) => `${name} is a key log, and is used to decrypt TLS`));
   return resolved;
+}
+
+/**
+ * On Windows, removes the backslash with which the Tab key ends the name of a folder. Before a closing quote it acts as an escape
+ * (CommandLineToArgvW), so that `"My Captures\"` arrives as `My Captures"`, together with the rest of the command line.
+ */
+export function pathMeantBy(word: string, isWindows = IS_WINDOWS): string {
+  if (!isWindows) return word;
+  const [, folder] = /^([^"]*)"./.exec(word) ?? [];
+  if (folder !== undefined) throw new UsageError(`the \\ after ${folder} hides the closing quote from Windows: leave the \\ out`);
+  // The root of a drive needs its separator.
+  return word.replace(/[\\"]+$/, (_, at: number) => (at === 0 || word[at - 1] === ':' ? '/' : ''));
 }
 
 /** As in an archive, files that are not captures are skipped. */
@@ -125,11 +140,15 @@ export function inputNamed(name: string): Input {
 }
 
 /** Expands a pattern like `captures/*.pcap` that no shell expanded, as on Windows. Any other input is returned unchanged. */
-export function matches(input: Input): Input[] {
-  if (input.kind !== 'missing' || !/[*?]/.test(input.name)) return [input];
-  const isMatch = textTest(basename(input.name));
-  const found = pathsIn(dirname(input.name))?.filter((path) => isMatch(basename(path)));
-  return found?.length ? found.map(inputNamed) : [input];
+export function matches(input: Input, ignoresCase = IS_WINDOWS): Input[] {
+  const nameOf = (path: string) => (ignoresCase ? basename(path).toLowerCase() : basename(path));
+  const expand = (pattern: string): string[] => {
+    if (!/[*?]/.test(pattern) || dirname(pattern) === pattern || existsSync(pattern)) return [pattern];
+    const isMatch = textTest(nameOf(pattern));
+    return expand(dirname(pattern)).flatMap((folder) => pathsIn(folder)?.filter((path) => isMatch(nameOf(path))) ?? []);
+  };
+  const found = input.kind === 'missing' ? expand(input.name) : [];
+  return found.length > 0 ? found.map(inputNamed) : [input];
 }
 
 /** The sorted paths in a folder, without hidden files. Null if the folder can't be listed. */

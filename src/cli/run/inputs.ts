@@ -3,7 +3,7 @@ import type { captureOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';
 import { UsageError } from '../usage-error.ts';
 import { InputError } from './input-error.ts';
-import { CAPTURE_NAME, type Input, inputNamed, keyLogBeside, type ResolvedWord, resolveWord } from './input-files.ts';
+import { CAPTURE_NAME, type Input, inputNamed, keyLogBeside, pathMeantBy, type ResolvedWord, resolveWord } from './input-files.ts';
 
 const MISPLACED_KEY = 'the word after --redact is not a file: if it is the key, write --redact=KEY';
 
@@ -111,7 +111,7 @@ export class Inputs {
   /** A subset of the captures, selected by argument or by name, with all key logs. */
   only(words: readonly string[]): Inputs {
     const capturesOf = (wanted: string) =>
-      this.#resolved.find(({ word }) => word === wanted)?.captures ?? this.#captures.filter(({ name }) => name === wanted);
+      this.#resolved.find(({ word }) => word === pathMeantBy(wanted))?.captures ?? this.#captures.filter(({ name }) => name === wanted);
     return new Inputs(this.#resolved, this.#optionKeyLogs, words.flatMap(capturesOf));
   }
 }

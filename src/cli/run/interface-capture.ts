@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import { counted } from '../../base/text/quantities.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { CaptureInput } from '../../dissection/interfaces.ts';
@@ -88,11 +89,14 @@ export class InterfaceCapture {
   /**
    * Stops capturing; buffered packets can still be read. Does nothing if the program has already ended, so that its error is still
    * reported.
+   *
+   * On Windows every signal ends a program at once (libuv, src/win/process.c), before it can print its count of dropped packets. There it
+   * stops by itself, because Ctrl-C reaches all programs of a console; otherwise {@link report} ends it.
    */
-  stop(): void {
+  stop(isWindows = IS_WINDOWS): void {
     if (this.#stdout.readableEnded) return;
     this.#isStopped = true;
-    this.#child.kill('SIGINT');
+    if (!isWindows) this.#child.kill('SIGINT');
   }
 
   /** Reports dropped packets, and the error if the program failed. Call this after all of its output has been read. */
@@ -141,7 +145,7 @@ function isPermissionError(reason: string): boolean {
 }
 
 function installAdvice(): string {
-  const install = process.platform === 'win32' ? 'install Wireshark with Npcap, and add its folder to the PATH' : 'install one of them';
+  const install = IS_WINDOWS ? 'install Wireshark with Npcap, and add its folder to the PATH' : 'install one of them';
   return `neither tcpdump nor dumpcap is installed; ${install}, or pipe a capture in`;
 }
 

@@ -7,7 +7,8 @@ import { isTextByte, quoted } from './skipped-bytes.ts';
 export const WITH_W = 'tcpdump, tshark and dumpcap write a capture with -w FILE';
 export const WITH_DECODE = 'kafka-dissect decode FILE prints Kafka frames without a capture';
 const REENCODED_ADVICE =
-  'bytes were lost and it can not be repaired: write it on the other machine, with tcpdump -w FILE, and copy it, or use cmd or PowerShell 7.4';
+  'bytes were lost and it can not be repaired: write it on the other machine, with tcpdump -w FILE, and copy it; ' +
+  'in PowerShell, name the file instead of piping it in, and redirect with > only from version 7.4 on';
 
 /** The start of a key log line: as in RFC 9850, section 2, or as extract-tls-secrets writes it for TLS 1.2. */
 const KEY_LOG = /^(?:(?:CLIENT_RANDOM|[A-Z_]+_TRAFFIC_SECRET(?:_0)?|EXPORTER_SECRET) +|RSA Session-ID:)[\da-f]+ /im;

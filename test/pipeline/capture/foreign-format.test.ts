@@ -80,7 +80,11 @@ const foreign: readonly (readonly [what: string, bytes: Uint8Array, says: RegExp
   ['a key log', text('CLIENT_RANDOM 00 11'), /--keylog FILE/],
   ['its own output', text('{"type":"exchange","schemaVersion":1'), /^this is what kafka-dissect printed/],
   ['what tcpdump could not do', text("tcpdump: eth0: You don't have permission"), /begins with "tcpdump: eth0: You don't have permission"/],
-  ['a capture through PowerShell', wide(capture.toString('latin1')), /^this is a capture that Windows PowerShell took for text/],
+  [
+    'a capture through PowerShell',
+    wide(capture.toString('latin1')),
+    /^this is a capture that Windows PowerShell took for text.*name the file instead of piping it in/,
+  ],
   ['a capture written as UTF-8', Buffer.from(capture.toString('utf8')), /^this is a capture that a program took for text/],
   ['a capture written as UTF-8 with a mark', redirected(capture, '\ufeff'), /^this is a capture that a program took for text/],
   ['a pcapng written as UTF-8', redirected(pcapng), /^this is a capture that a program took for text/],
