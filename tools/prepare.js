@@ -11,7 +11,9 @@ const isTemporaryClone = here.includes('_cacache') && basename(here).startsWith(
 const npm = (args) => execSync(`npm ${args} --global=false --location=project --prefix .`, { stdio: 'inherit' });
 
 if (!existsSync('node_modules/typescript')) npm('ci --include=dev --ignore-scripts --no-audit --no-fund');
-if (!(isTemporaryClone && existsSync('dist'))) npm('run build');
+// `npx kafka-dissect` in a clone installs the clone as a link, which runs this script too.
+if (process.env.npm_command === 'exec') await import('./build-if-stale.js');
+else if (!(isTemporaryClone && existsSync('dist'))) npm('run build');
 if (isTemporaryClone) restoreGlobalFolder();
 
 /**

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
@@ -35,7 +35,7 @@ test('a clone that was not built says what to run', (t) => {
   cpSync('bin', join(folder, 'bin'), { recursive: true });
   const { status, stderr } = launch(folder);
   t.is(status, 1);
-  t.is(stderr, `kafka-dissect: not built yet: run  cd '${folder}' && npm install && npm run build\n`);
+  t.is(stderr, `kafka-dissect: not built yet: in ${folder}, run npm install and then npm run build\n`);
 });
 
 test('a package that is missing is named', (t) => {
@@ -56,4 +56,36 @@ test('what few runs need is not loaded at the start', (t) => {
   const capture = modules('--quiet', '--format', 'ndjson', 'captures/kafka4.1-platformatic-v4.pcapng');
   t.regex(capture, /run\.cjs$/m);
   t.notRegex(capture, /^NativeModule tty$/m);
+});
+
+test('a runtime that takes the launcher for an ES module, as Deno does, is refused in one sentence', (t) => {
+  const { status, stderr } = spawnSync(process.execPath, [scratchFile(t, 'launcher.mjs', readFileSync(LAUNCHER))], { encoding: 'utf8' });
+  t.is(status, 1);
+  t.regex(stderr, /^kafka-dissect: this file must run as CommonJS: use Node, or deno run .*\n$/);
+});
+
+test('Bun is told that it can read files but no pipe', (t) => {
+  const asBun = ['--require', scratchFile(t, 'bun.cjs', 'globalThis.Bun = {};')];
+  t.is(launch(resolve('.'), asBun, ['captures/kafka2.8-franz-v4.pcap']).status, 0);
+  const { status, stderr } = launch(resolve('.'), asBun, ['-']);
+  t.is(status, 1);
+  t.regex(stderr, /a pipe can't be read with Bun; name a file, or run kafka-dissect with Node/);
+});
+
+test('the prepare script keeps a current build when npx runs it, and builds anew for npm pack', (t) => {
+  const folder = scratchFolder(t);
+  for (const name of ['src', 'test', 'node_modules/typescript', 'dist/src', 'dist/bundle'])
+    mkdirSync(join(folder, name), { recursive: true });
+  for (const name of ['prepare.js', 'build-if-stale.js']) cpSync(join('tools', name), join(folder, 'tools', name));
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', scripts: { build: 'echo building' } }));
+  for (const name of ['package-lock.json', 'tsconfig.json']) writeFileSync(join(folder, name), '{}');
+  const later = new Date(Date.now() + 60_000);
+  for (const path of ['dist/src/index.js', 'dist/bundle/fill-page.cjs'].map((name) => join(folder, name))) {
+    writeFileSync(path, '');
+    utimesSync(path, later, later);
+  }
+  const prepare = (command: string) =>
+    spawnSync(process.execPath, ['tools/prepare.js'], { cwd: folder, env: { ...process.env, npm_command: command }, encoding: 'utf8' });
+  t.like(prepare('exec'), { status: 0, stdout: '' });
+  t.regex(prepare('pack').stdout, /^building/m);
 });

@@ -48,6 +48,8 @@ async function sourceOf(name: string, descriptor: number, stats: Stats): Promise
   if (stats.isFile()) return new DescriptorSource(descriptor, stats.size);
   if (stats.isDirectory()) throw new CaptureError(name, 'this is a directory; name the captures in it');
   if (isPipe(stats) || stats.isSocket()) {
+    // In Bun 1.5, a socket that is made from a descriptor never gets data.
+    if ('Bun' in globalThis) throw new CaptureError(name, "a pipe can't be read with Bun; name a file, or run kafka-dissect with Node");
     const { Socket } = await import('node:net');
     return new StreamSource(new Socket({ fd: descriptor, readable: true, writable: false }));
   }
