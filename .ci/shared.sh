@@ -1,4 +1,4 @@
-# The optional step `shared`: the large collection of recordings and its checks, if it lies beside the checkout. See CONTRIBUTING.md.
+# The optional step `shared`: the large collection of recordings and its checks, if it lies beside the checkout.
 
 readonly shared=../shared
 

@@ -38,8 +38,6 @@ test('a pipe on Windows, and a terminal elsewhere, are written by their descript
 
 for (const [option, list] of [
   ['--api', 'DescribeConfigs,IncrementalAlterConfigs'],
-  ['--topic', 'invoices,sOgpbaFUSC6ZO716GZkW-w'],
-  ['--key', 'retention.ms,segment.*'],
   ['--error', '29,MESSAGE_TOO_LARGE,-1'],
   ['--status', 'partial,unanswered'],
   ['--api-version', '0-2,4'],
@@ -53,12 +51,14 @@ for (const [option, list] of [
   });
 }
 
-test('spaces stay in names that may have them, in regular expressions and beside commas', (t) => {
+linuxTest('spaces stay in names that may have them, in regular expressions and beside commas', (t) => {
   for (const [option, name, value] of [
     ['--client-id', 'clientId', 'my app'],
     ['--group', 'group', 'my app'],
     ['--principal', 'principal', 'CN=my app'],
     ['--resource', 'resource', 'group:my app'],
+    ['--topic', 'topic', 'invalid topic'],
+    ['--key', 'key', 'retention ms'],
     ['--topic', 'topic', '/a b/'],
     ['--topic', 'topic', 'a, b'],
   ] as const) {
@@ -78,7 +78,7 @@ linuxTest('a folder with a space in its name is not the value of --error', async
 
 for (const command of ['--json', 'summary', 'describe', 'trace', 'report']) {
   test(`${command} says that it took spaces as part of a name that matches nothing`, async (t) => {
-    for (const option of ['--client-id', '--group', '--resource']) {
+    for (const option of ['--client-id', '--group', '--resource', '--topic']) {
       const { stderr } = await runCli([command, option, 'one two', CAPTURE]);
       t.true(stderr.includes(`${option} took its spaces as part of a name. PowerShell turns commas into spaces`), stderr);
     }

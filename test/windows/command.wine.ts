@@ -42,6 +42,13 @@ test('Windows finds captures by a pattern in any case, and in a folder with a st
   for (const word of ['CA*\\*.PCAP', 'captures"']) t.is(wine.node(COMMAND, word).stdout.match(/\n/g)?.length, 8, word);
 });
 
+test('Windows takes topics and keys whose commas PowerShell turned into spaces', async (t) => {
+  const words = (separator: string) => ['--topic', `other${separator}invoices`, '--key', `a${separator}max.message.bytes`, '-f', 'line'];
+  const { stdout } = await runCli([...words(','), INCIDENT]);
+  t.regex(stdout, /invoices/);
+  t.like(wine.node(COMMAND, ...words(' '), INCIDENT_COPY), { code: 0, stdout });
+});
+
 test('Windows writes a report, and discards one for NUL', (t) => {
   t.like(wine.node(COMMAND, 'report', INCIDENT_COPY, '-o', 'report.html'), { code: 0 });
   const page = readFileSync(join(wine.folder, 'report.html'), 'utf8');

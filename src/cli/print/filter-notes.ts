@@ -37,8 +37,8 @@ export function filterHints(filter: Filter, span: TimeSpan, { redactor }: Run): 
 }
 
 /** Names may contain spaces, so a list that lost its commas in PowerShell can't be told from one name. */
-function spaceHints({ clientId, principal, group, resource }: Filter['options']): string[] {
-  return filterWords({ clientId, principal, group, resource })
+function spaceHints({ clientId, principal, group, resource, topic, key }: Filter['options']): string[] {
+  return filterWords({ clientId, principal, group, resource, topic, key })
     .filter(([, value = '']) => /[^ ,] +[^ ,]/.test(value) && !/\/[a-z]*$/.test(value))
     .map(([option]) => `${option} took its spaces as part of a name. PowerShell turns commas into spaces unless they are quoted: "a,b".`);
 }
