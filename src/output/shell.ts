@@ -1,7 +1,7 @@
 import { IS_WINDOWS } from '../base/platform/is-windows.ts';
 import { nonBreaking } from '../base/text/no-break.ts';
 
-// Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No word may be able to start a
+// Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No argument may inject a
 // command in sh, fish, PowerShell or cmd.exe, and these shells have no escape character in common.
 
 /** zsh expands a leading `=`, and PowerShell a leading `@`. */
@@ -10,11 +10,11 @@ const NEEDS_NO_QUOTES = /^[\w./+-][\w@+=:,./-]*$/;
 const ACTIVE_IN_DOUBLE_QUOTES = /["“”„$`!%\p{Cc}]|\\(\\|$)/u;
 /** cmd.exe has no single quotes, so its operators stay active. In fish, `\\` and `\'` are escapes. */
 const ACTIVE_IN_SINGLE_QUOTES = /['‘’‚‛"&|<>%\p{Cc}]|\\(\\|$)/u;
-/** A pattern that the user typed is kept, even with `|`: `exactPattern` escapes these characters in names from a capture. */
+/** The one exception: a pattern that the user typed is kept, even with `|`. In names from a capture, `exactPattern` escapes such characters. */
 const USER_REGEX = /^([\w-]+[:=])*\/[^'‘’‚‛\p{Cc}]*\/[imsu]*$/u;
 /**
- * Double quotes are the only ones that cmd.exe and PowerShell share. In them cmd.exe expands `%` and `!`, and PowerShell `$`, unless no name
- * can follow it, as in `/^a$/` and `\\host\c$\a.pcap`. A last `\` would escape the closing quote (CommandLineToArgvW). PowerShell before 7.3
+ * Double quotes are the only ones that cmd.exe and PowerShell share. In them cmd.exe expands `%` and `!`. PowerShell expands `$` before a
+ * name, so `/^a$/` and `\\host\c$\a.pcap` are safe. A last `\` would escape the closing quote (CommandLineToArgvW). PowerShell before 7.3
  * drops an empty word.
  */
 const UNQUOTABLE_ON_WINDOWS = /["“”„`!%\p{Cc}]|\$[^/\\.|) ]|\\$|^$/u;
@@ -36,7 +36,7 @@ export function commandText(words: readonly string[], isWindows = IS_WINDOWS): s
   return text.slice(1);
 }
 
-/** PowerShell reads words with commas as an array, which npm's launcher passes on with spaces instead. It also splits `-a.b`. */
+/** PowerShell reads words with commas as an array, which npm's launcher passes on with spaces instead. It also splits `-a.b` into `-a` and `.b`. */
 function quotedForWindows(word: string): string {
   if (NEEDS_NO_QUOTES.test(word) && !/,|^-.*[.:]/.test(word)) return word;
   return UNQUOTABLE_ON_WINDOWS.test(word) ? 'NAME' : `"${word}"`;

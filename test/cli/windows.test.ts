@@ -80,7 +80,7 @@ for (const command of ['--json', 'summary', 'describe', 'trace', 'report']) {
   test(`${command} says that it took spaces as part of a name that matches nothing`, async (t) => {
     for (const option of ['--client-id', '--group', '--resource', '--topic']) {
       const { stderr } = await runCli([command, option, 'one two', CAPTURE]);
-      t.true(stderr.includes(`${option} took its spaces as part of a name. PowerShell turns commas into spaces`), stderr);
+      t.true(stderr.includes(`The value of ${option} was read as one name with spaces. In PowerShell`), stderr);
     }
     t.notRegex((await runCli([command, '--client-id', '/one two/', CAPTURE])).stderr, /PowerShell/);
   });

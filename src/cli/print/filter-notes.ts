@@ -40,7 +40,7 @@ export function filterHints(filter: Filter, span: TimeSpan, { redactor }: Run): 
 function spaceHints({ clientId, principal, group, resource, topic, key }: Filter['options']): string[] {
   return filterWords({ clientId, principal, group, resource, topic, key })
     .filter(([, value = '']) => /[^ ,] +[^ ,]/.test(value) && !/\/[a-z]*$/.test(value))
-    .map(([option]) => `${option} took its spaces as part of a name. PowerShell turns commas into spaces unless they are quoted: "a,b".`);
+    .map(([option]) => `The value of ${option} was read as one name with spaces. In PowerShell, a list needs quotes: "a,b".`);
 }
 
 /** The message for a filter that matched nothing. Empty if something matched. */

@@ -57,7 +57,7 @@ export class ApiUsage extends RequestCounts {
     if (DAMAGES.has(reason)) this.damaged++;
   }
 
-  /** Adds what a total of several clients shows. */
+  /** Adds the counts, versions and latencies of another client, for a total. */
   include(other: ApiUsage): void {
     for (const member of SUMS) this[member] += other[member];
     for (const version of other.versions) this.#addVersion(version);

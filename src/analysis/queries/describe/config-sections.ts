@@ -225,7 +225,7 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
     partial === empty.length ? plain(partial === 1 ? 'its keys' : 'their keys') : message`the keys of ${say.number(partial)} of them`;
   return say.joined(
     '; ',
-    isForKey ? message`no matching key was seen for ${resources}` : message`the last known values of ${resources} include no override`,
+    isForKey ? message`no matching key was seen for ${resources}` : message`no current override is known for ${resources}`,
     partial > 0 && message`not all of ${whose} were described`,
   );
 }

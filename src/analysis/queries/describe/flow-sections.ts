@@ -102,7 +102,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       { heading: 'compression', of: compression, isExtra: true },
     ],
     {
-      note: plain('in records, which count again with each retry'),
+      note: plain('the numbers of records include retries'),
       weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL : 0),
       facts: [
         ...duplicates.map(duplicateSentence),
