@@ -12,11 +12,11 @@ const TESTED_NODES = [20, 22, 24, 26];
  */
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
 /**
- * How much the heap may grow between two full collections: by `bytes`, but by at least `minPercent` and at most `maxPercent` of its size.
+ * How much the heap may grow between two full collections: up to `bytes`, but by at least `minPercent` and at most `maxPercent` of its size.
  * V8's default is up to 300 %, which is too much for a large heap. With `minPercent` alone, a small heap is collected so often that this takes
  * a fifth of the CPU time.
  */
-const HEAP_GROWTH = { bytes: 40 * 1024 * 1024, minPercent: 10, maxPercent: 100 };
+const HEAP_GROWTH = { bytes: 120 * 1024 * 1024, minPercent: 10, maxPercent: 100 };
 const HEAP_CHECK_MILLIS = 200;
 /** Collecting a small young generation is too quick to benefit from helper threads, which also take memory. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
@@ -56,13 +56,13 @@ export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void
 }
 
 /**
- * V8 has no flag for a growth in bytes, so the percentage follows the size of the heap. This flag is safe to change at any time: V8 reads it
+ * V8 takes only a percentage, so that must follow the size of the heap. This flag is safe to change at any time: V8 reads it
  * anew after each full collection (`MemoryController::GrowingFactor`).
  */
 function limitHeapGrowth(): void {
   const heapBytes = process.getBuiltinModule('node:v8').getHeapStatistics().used_heap_size;
   const { bytes, minPercent, maxPercent } = HEAP_GROWTH;
-  const percent = Math.max(minPercent, Math.min(maxPercent, Math.round((100 * bytes) / heapBytes)));
+  const percent = Math.max(minPercent, Math.min(maxPercent, Math.round(100 * (bytes / heapBytes - 1))));
   set(`--heap-growing-percent=${percent}`);
   setTimeout(limitHeapGrowth, HEAP_CHECK_MILLIS).unref();
 }
