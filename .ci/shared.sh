@@ -36,13 +36,13 @@ step_shared-terminal() {
 step_shared-todo() { warm shared_check captures --dir "$shared/todo"; }
 step_shared-pending() {
   local pending=$shared/pending
-  offline counted node "$pending/oracle/check.mjs"
-  offline counted node "$pending/review/check.mjs"
-  offline counted node "$pending/pages/check.mjs"
+  quick_start offline counted node "$pending/oracle/check.mjs"
+  quick_start offline counted node "$pending/review/check.mjs"
+  quick_start offline counted node "$pending/pages/check.mjs"
   local folder
   for folder in configs cluster software; do
     warm shared_check captures --dir "$pending/$folder"
-    shared_check pages --dir "$pending/$folder"
+    quick_start shared_check pages --dir "$pending/$folder"
   done
   warm shared_check captures --dir "$pending/review"
 }

@@ -2,7 +2,7 @@ import type { CaptureInput } from '../base/platform/open-source.ts';
 import type { Diagnostic } from '../diagnostics.ts';
 import type { PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import type { Exchange, ExchangeSink, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
+import type { ExchangeSink, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import type { DnsSink } from '../pipeline/net/packet-decoder.ts';
 import type { WatchedConnections } from '../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../pipeline/tls/tls-facts.ts';
@@ -33,8 +33,8 @@ export interface DissectOptions {
   readonly countsAll?: boolean;
   /** Read files ahead to find the name of a topic id that has none yet. A filter by topic name always does that. */
   readonly namesTopics?: boolean | undefined;
-  /** Lets a Produce or Fetch be dropped before it is decoded. It is not asked about exchanges that others may depend on. */
-  readonly skips?: ((exchange: Exchange) => boolean) | undefined;
+  /** Whether to leave out the Produce or Fetch whose request begins in this packet. Fetches of the metadata log are read anyway. */
+  readonly skips?: ((first: PacketPosition) => boolean) | undefined;
   /** Give each exchange its `cluster`. */
   readonly readsClusterIds?: boolean | undefined;
   /** Called when reading ahead begins. Without it, names aren't inferred, and come only from messages that have both name and id. */

@@ -22,8 +22,8 @@ import type { DecodedExchangeSink } from '../dissection/interfaces.ts';
 import { Filter } from '../filters/filter.ts';
 import { MAX_PAGE_TRACE_BYTES } from '../limits.ts';
 import { PacketNames } from '../origin/instants.ts';
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import type { Exchange } from '../pipeline/kafka/exchange.ts';
 import type { Redactor } from '../redact/redactor.ts';
 import { analysisPass } from './answer.ts';
 import type { Pass } from './reading.ts';
@@ -31,7 +31,7 @@ import type { Pass } from './reading.ts';
 /** Keeps a sample of exchanges for the page. It prefers those that are the evidence for findings and changes. */
 interface Sample extends DecodedExchangeSink {
   preview(decoded: DecodedExchange): void;
-  skips(exchange: Exchange): boolean;
+  skips(first: PacketPosition): boolean;
   prove(claims: readonly (Overview['findings'][number] | Overview['marks'][number])[]): void;
 }
 
@@ -62,7 +62,7 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   const { record, overview, pages } = await (readAgain ? analyse(source, {}, [preview]) : analyse(source, sampling, []));
   const contents = { ...overview, pages: pages ?? (await pagesOfFilteredReport(source, record, overview)) };
   sample.prove([...overview.findings, ...overview.marks]);
-  await readAgain?.({ ...sampling, namesTopics: true, skips: (exchange) => sample.skips(exchange) });
+  await readAgain?.({ ...sampling, namesTopics: true, skips: (first) => sample.skips(first) });
   return { record, contents };
 }
 

@@ -11,6 +11,9 @@ import {
   MAX_PAGE_ROWS,
 } from '../../src/limits.ts';
 import { ExchangeSample } from '../../src/output/page/exchange-sample.ts';
+import { packetKey } from '../../src/output/page/report.ts';
+import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
+import type { Exchange } from '../../src/pipeline/kafka/exchange.ts';
 import { connectionOnPort, range } from '../analysis/group-lab.ts';
 import { alter, captureOf, describe } from '../analysis/lab.ts';
 import { batch, produce } from '../analysis/traffic-lab.ts';
@@ -119,4 +122,29 @@ test('the sample of a file, which the first pass chooses, is that of a single pa
     report.exchanges.map(({ id }) => id),
     sample.all().map(({ line }) => line.id),
   );
+});
+
+test('the second pass skips a Produce unless it is sampled, or one of its packets may be a proof', async (t) => {
+  const writes = range(MAX_PAGE_EXCHANGES + 500).map((at) => produce(at / 100, { 'a-0': { records: [batch(1)] } }, { takes: 0.005 }));
+  const file = captureFile(captureOf(connectionOnPort('p', 1, writes)));
+  const sample = new ExchangeSample();
+  const all: Exchange[] = [];
+  const preview = (decoded: DecodedExchange) => {
+    // The response of one exchange is in the next file of a rotated capture.
+    const { request, response } = decoded.exchange;
+    const last = response?.last && { ...response.last, ...(all.length === 5001 && { capture: 1, number: 1 }) };
+    all.push({ ...decoded.exchange, request, response: response && { ...response, last: last ?? null } });
+    sample.preview({ ...decoded, exchange: all.at(-1) as Exchange });
+  };
+  await observe([file], {}, { apis: 'all', exchanges: { exchange: preview } });
+  sample.prove([]);
+  const skipped = all.filter(({ request }) => sample.skips(request.first));
+  t.true(skipped.length > MAX_PAGE_EXCHANGES / 3);
+  t.false(skipped.includes(all[5001] as Exchange));
+
+  const cited = skipped[100] as Exchange;
+  sample.prove([{ text: [], at: cited.response?.last ?? null }]);
+  await observe([file], {}, { apis: 'all', exchanges: sample, skips: (first) => sample.skips(first) });
+  t.is([...sample.proofs.values()][0]?.packets.split(',')[0], packetKey(cited.request.first));
+  t.true(skipped.filter(({ request }) => !sample.skips(request.first)).length <= 2);
 });

@@ -1,4 +1,4 @@
-import { sumOf } from '../../base/collections.ts';
+import { countWhile, sumOf } from '../../base/collections.ts';
 import { bytesText } from '../../base/text/quantities.ts';
 import type { Claim } from '../../contract/overview.ts';
 import { MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES } from '../../limits.ts';
@@ -7,6 +7,7 @@ import type { Show } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
+import { recordApis } from '../../protocol/schema/api-keys.ts';
 import { exchangeLine } from './exchange-line.ts';
 import { FramePool, type PooledFrame } from './frame-pool.ts';
 import { type ExchangeLine, packetKey } from './report.ts';
@@ -34,9 +35,14 @@ export class ExchangeSample {
   readonly #sampled = new Strata<KeptExchange>(({ frames }) => {
     for (const frame of frames) this.#pool.release(frame);
   });
-  /** The exchanges that a first pass chose, each by its {@link keyOf}. */
+  /** The exchanges that a first pass chose, each by the number of its first packet. If two share that, the sample only gets one more. */
   readonly #previewed = new Strata<number>();
   #chosen: ReadonlySet<number> | null = null;
+  /** How far a packet of a Produce or Fetch exchange was from its first one, in packet numbers. */
+  #longestSpan = 0;
+  /** The first packets of those that continue in another capture, where packet numbers say nothing. */
+  readonly #crossing = new Set<number>();
+  #sortedProofPackets: readonly number[] = [];
   readonly #describer: Describer;
   readonly #redact: (exchange: DecodedExchange) => DecodedExchange;
 
@@ -48,13 +54,20 @@ export class ExchangeSample {
   /** For the first of two passes: only chooses exchanges, which takes much less time than to keep them and drop most of them later. */
   preview(decoded: DecodedExchange): void {
     this.seen++;
-    this.#previewed.offer(decoded, keyOf);
+    this.#previewed.offer(decoded, ({ exchange }) => exchange.request.first.number);
     this.#previewed.shrinkTo(MAX_PAGE_EXCHANGES);
+    const span = recordApis.has(decoded.exchange.apiKey) ? spanOf(decoded.exchange) : 0;
+    if (span === Number.POSITIVE_INFINITY && this.#crossing.size < MAX_PAGE_EXCHANGES)
+      this.#crossing.add(decoded.exchange.request.first.number);
+    else this.#longestSpan = Math.max(this.#longestSpan, span);
   }
 
-  /** After the last {@link preview}: whether the sample has no use for an exchange. */
-  skips(exchange: Exchange): boolean {
-    return !this.#isChosen(exchange) && !this.#isProof(exchange);
+  /** After {@link prove}: whether the sample has no use for the Produce or Fetch that begins in a packet. A proof may cite its response. */
+  skips(first: PacketPosition): boolean {
+    const proofs = this.#sortedProofPackets;
+    const [from, to] = [first.number - this.#longestSpan, first.number + this.#longestSpan];
+    const next = proofs[countWhile(proofs, (number) => number < from)];
+    return !this.#isChosen(first) && !this.#crossing.has(first.number) && (next === undefined || next > to);
   }
 
   /** Keeps the exchange if it is a proof or belongs to the sample. */
@@ -65,7 +78,7 @@ export class ExchangeSample {
       kept = this.#keep(decoded);
       this.#pin(kept);
     }
-    if (this.#isChosen(decoded.exchange)) this.#sampled.offer(decoded, () => (kept ? retained(kept) : this.#keep(decoded)));
+    if (this.#isChosen(decoded.exchange.request.first)) this.#sampled.offer(decoded, () => (kept ? retained(kept) : this.#keep(decoded)));
     this.#fit(MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES);
   }
 
@@ -75,6 +88,7 @@ export class ExchangeSample {
       this.proofs.set(packetKey(packet), null);
       this.#proofPackets.add(packet.number);
     }
+    this.#sortedProofPackets = [...this.#proofPackets].sort((one, other) => one - other);
     for (const kept of this.all()) this.#pin(kept);
   }
 
@@ -92,10 +106,10 @@ export class ExchangeSample {
     return [...sampled, ...proofs.values()];
   }
 
-  #isChosen(exchange: Exchange): boolean {
+  #isChosen(first: PacketPosition): boolean {
     if (this.#previewed.size === 0) return true;
     this.#chosen ??= new Set(this.#previewed.items());
-    return this.#chosen.has(keyOf({ exchange }));
+    return this.#chosen.has(first.number);
   }
 
   #isProof(exchange: Exchange): boolean {
@@ -130,9 +144,13 @@ export class ExchangeSample {
   }
 }
 
-/** Tells exchanges apart well enough: if two share a key, the sample only gets one more. */
-function keyOf({ exchange: { request, correlationId } }: Pick<DecodedExchange, 'exchange'>): number {
-  return request.first.number * 0x10000 + (correlationId & 0xffff);
+function spanOf({ request: { first, last }, response }: Exchange): number {
+  return Math.max(distance(first, last), distance(first, response?.first), distance(first, response?.last));
+}
+
+function distance(one: PacketPosition, other: PacketPosition | null = null): number {
+  if (other === null) return 0;
+  return other.capture === one.capture ? Math.abs(other.number - one.number) : Number.POSITIVE_INFINITY;
 }
 
 /** Counts a second use of the frames, so that those of a proof still count as pooled when the sample drops the exchange. */

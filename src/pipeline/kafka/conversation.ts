@@ -28,7 +28,7 @@ import type { SmallFramePool } from './small-frame-pool.ts';
 /** The settings and sinks of the Kafka stage, shared by all connections of a run. */
 export interface KafkaOptions {
   /** Whether the exchanges of an API are wanted. Only their frames are collected and passed to `exchanges`. */
-  wantsApi(apiKey: number, apiVersion: number): boolean;
+  wantsApi(apiKey: number, apiVersion: number, first: PacketPosition): boolean;
   /** Further APIs that are wanted on some connections only. */
   readonly wantsApiOn?: (connection: KafkaConnection, apiKey: number) => boolean;
   /** How to scan a frame whose records aren't needed; null, or absent, for a frame that is needed whole. */

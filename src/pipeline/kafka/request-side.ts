@@ -140,7 +140,8 @@ export class RequestSide extends ConversationSide {
       keptBytes: 0,
       apiKey,
       isWanted:
-        conversation.options.wantsApi(apiKey, apiVersion) || conversation.options.wantsApiOn?.(conversation.connection, apiKey) === true,
+        conversation.options.wantsApi(apiKey, apiVersion, frame.first) ||
+        conversation.options.wantsApiOn?.(conversation.connection, apiKey) === true,
       ordinal: this.#requests++,
       gapsBefore: conversation.responseGaps,
       last: null,
