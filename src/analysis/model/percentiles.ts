@@ -126,7 +126,7 @@ function stepOf(nanos: number): number {
 
 function startOf(step: number): number {
   const doublings = Math.max(0, (step >> STEP_BITS) - 1);
-  return (step - doublings * STEPS) * 2 ** doublings * FINEST_NANOS;
+  return (step - doublings * STEPS) * (1 << doublings) * FINEST_NANOS;
 }
 
 function millis(nanos: number): number {

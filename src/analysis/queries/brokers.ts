@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { indexed, interned } from '../../base/collections.ts';
 import type { BrokerRow } from '../../contract/broker-rows.ts';
 import { compareTimes } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -32,23 +32,25 @@ export class BrokerQuery {
 
   constructor(scope: Scope, nodes: NodeDetails, leaders: LeaderQuery) {
     const { cluster, filteredCounts } = scope;
-    const partitions = [...leaders.partitions()];
     const logs = [...filteredCounts.volumes.traffic.topics()].flatMap((topic) => itemsOf(topic.logs));
-    const replicasOf = (partition: Partition) => {
-      const state = leaders.stateOf(partition);
-      return state?.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) ?? [];
-    };
     this.listeners = indexed(nodes.listeners.values(), ({ nodeId, server }) => brokerWithId(cluster, nodeId, server));
     this.disks = indexed(nodes.disks.values(), ({ origin }) => brokerAt(cluster, origin.server));
     this.logs = indexed(
       logs.map((log) => withPartition(cluster, log, log.server)),
       ({ server }) => brokerAt(cluster, server),
     );
-    this.led = indexed(partitions, (partition) => leaders.leadingBroker(partition));
-    this.preferred = indexed(partitions, (partition) => replicasOf(partition)[0] ?? null);
-    this.members = [...new Set([...this.listeners.keys(), ...partitions.flatMap(replicasOf)])]
-      .filter((broker) => broker !== null)
-      .sort((one, other) => Number(one.nodeId) - Number(other.nodeId));
+    const [led, preferred] = [new Map<Broker | null, Partition[]>(), new Map<Broker | null, Partition[]>()];
+    const members = new Set(this.listeners.keys());
+    for (const partition of leaders.partitions()) {
+      const state = leaders.stateOf(partition);
+      const replicas = state?.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) ?? [];
+      interned(led, leaders.leadingBroker(partition), () => []).push(partition);
+      interned(preferred, replicas[0] ?? null, () => []).push(partition);
+      for (const broker of replicas) members.add(broker);
+    }
+    this.led = led;
+    this.preferred = preferred;
+    this.members = [...members].filter((broker) => broker !== null).sort((one, other) => Number(one.nodeId) - Number(other.nodeId));
     const connections = tcpConnections(cluster).filter(
       ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
     );

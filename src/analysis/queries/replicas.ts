@@ -4,6 +4,7 @@ import { parseIsoTime } from '../../contract/time.ts';
 import { compareTimes, elapsed, isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
+import { knownPartitions } from '../entities/replicas.ts';
 import { inPartition, logsOf, type Partition } from '../entities/topics.ts';
 import type { LeaderLog, Reassignment, ReplicaDetails } from '../model/details/replicas.ts';
 import { SparseTimeHistogram } from '../model/percentiles.ts';
@@ -30,6 +31,7 @@ export class ReplicaQuery {
   readonly #logs: ReadonlyMap<Partition, readonly LeaderLog[]>;
   readonly #reassignments: ReadonlyMap<Partition, Reassignment>;
   #partitions: readonly Partition[] | null = null;
+  #eventful: ReadonlySet<Partition> | null = null;
 
   constructor(scope: Scope, details: ReplicaDetails, leaders: LeaderQuery) {
     const { cluster } = scope;
@@ -44,6 +46,12 @@ export class ReplicaQuery {
   partitions(isChosen: (partition: Partition) => boolean): Partition[] {
     this.#partitions ??= [...new Set([...this.#leaders.partitions(), ...this.#logs.keys(), ...this.#reassignments.keys()])];
     return this.#partitions.filter(isChosen).sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index);
+  }
+
+  /** Whether a follower of the partition was seen to fetch, or may be out of sync. */
+  isEventful(partition: Partition): boolean {
+    this.#eventful ??= knownPartitions(this.#scope.cluster, 'eventful');
+    return this.#logs.has(partition) || this.#reassignments.has(partition) || this.#eventful.has(partition);
   }
 
   /** A reassignment that nothing shows to have ended. */

@@ -14,6 +14,8 @@ import { type ExchangeLine, packetKey } from './report.ts';
 import { Strata } from './strata.ts';
 import { visibleFrame, withoutHugeResponse } from './visible-frame.ts';
 
+const IDS_PER_PACKET = 0x10000;
+
 export interface KeptExchange {
   readonly line: ExchangeLine;
   readonly frames: readonly [request: PooledFrame] | readonly [request: PooledFrame, response: PooledFrame];
@@ -35,13 +37,13 @@ export class ExchangeSample {
   readonly #sampled = new Strata<KeptExchange>(({ frames }) => {
     for (const frame of frames) this.#pool.release(frame);
   });
-  /** The exchanges that a first pass chose, each by the number of its first packet. If two share that, the sample only gets one more. */
+  /** The exchanges that a first pass chose, each by its {@link keyOf}. */
   readonly #previewed = new Strata<number>();
   #chosen: ReadonlySet<number> | null = null;
   /** How far a packet of a Produce or Fetch exchange was from its first one, in packet numbers. */
   #longestSpan = 0;
-  /** The first packets of those that continue in another capture, where packet numbers say nothing. */
-  readonly #crossing = new Set<number>();
+  /** The first packets of the chosen exchanges, and of those that continue in another capture, where packet numbers say nothing. */
+  readonly #neededPackets = new Set<number>();
   #sortedProofPackets: readonly number[] = [];
   readonly #describer: Describer;
   readonly #redact: (exchange: DecodedExchange) => DecodedExchange;
@@ -54,11 +56,11 @@ export class ExchangeSample {
   /** For the first of two passes: only chooses exchanges, which takes much less time than to keep them and drop most of them later. */
   preview(decoded: DecodedExchange): void {
     this.seen++;
-    this.#previewed.offer(decoded, ({ exchange }) => exchange.request.first.number);
+    this.#previewed.offer(decoded, keyOf);
     this.#previewed.shrinkTo(MAX_PAGE_EXCHANGES);
     const span = recordApis.has(decoded.exchange.apiKey) ? spanOf(decoded.exchange) : 0;
-    if (span === Number.POSITIVE_INFINITY && this.#crossing.size < MAX_PAGE_EXCHANGES)
-      this.#crossing.add(decoded.exchange.request.first.number);
+    if (span === Number.POSITIVE_INFINITY && this.#neededPackets.size < MAX_PAGE_EXCHANGES)
+      this.#neededPackets.add(decoded.exchange.request.first.number);
     else this.#longestSpan = Math.max(this.#longestSpan, span);
   }
 
@@ -67,7 +69,7 @@ export class ExchangeSample {
     const proofs = this.#sortedProofPackets;
     const [from, to] = [first.number - this.#longestSpan, first.number + this.#longestSpan];
     const next = proofs[countWhile(proofs, (number) => number < from)];
-    return !this.#isChosen(first) && !this.#crossing.has(first.number) && (next === undefined || next > to);
+    return this.#previewed.size > 0 && !this.#neededPackets.has(first.number) && (next === undefined || next > to);
   }
 
   /** Keeps the exchange if it is a proof or belongs to the sample. */
@@ -78,7 +80,7 @@ export class ExchangeSample {
       kept = this.#keep(decoded);
       this.#pin(kept);
     }
-    if (this.#isChosen(decoded.exchange.request.first)) this.#sampled.offer(decoded, () => (kept ? retained(kept) : this.#keep(decoded)));
+    if (this.#isChosen(decoded)) this.#sampled.offer(decoded, () => (kept ? retained(kept) : this.#keep(decoded)));
     this.#fit(MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES);
   }
 
@@ -88,6 +90,7 @@ export class ExchangeSample {
       this.proofs.set(packetKey(packet), null);
       this.#proofPackets.add(packet.number);
     }
+    for (const key of this.#previewed.items()) this.#neededPackets.add(Math.floor(key / IDS_PER_PACKET));
     this.#sortedProofPackets = [...this.#proofPackets].sort((one, other) => one - other);
     for (const kept of this.all()) this.#pin(kept);
   }
@@ -106,10 +109,10 @@ export class ExchangeSample {
     return [...sampled, ...proofs.values()];
   }
 
-  #isChosen(first: PacketPosition): boolean {
+  #isChosen(decoded: DecodedExchange): boolean {
     if (this.#previewed.size === 0) return true;
     this.#chosen ??= new Set(this.#previewed.items());
-    return this.#chosen.has(first.number);
+    return this.#chosen.has(keyOf(decoded));
   }
 
   #isProof(exchange: Exchange): boolean {
@@ -142,6 +145,11 @@ export class ExchangeSample {
     while (this.#sampled.size > 0 && this.#pool.bytes > maxBytes)
       this.#sampled.halveHeaviest(({ frames }) => sumOf(frames, ({ text, refCount }) => text.length / refCount));
   }
+}
+
+/** Tells exchanges apart well enough: if two share a key, the sample only gets one more. */
+function keyOf({ exchange: { request, correlationId } }: DecodedExchange): number {
+  return request.first.number * IDS_PER_PACKET + (correlationId & (IDS_PER_PACKET - 1));
 }
 
 function spanOf({ request: { first, last }, response }: Exchange): number {

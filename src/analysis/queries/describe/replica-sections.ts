@@ -4,7 +4,7 @@ import { type Message, message, plain } from '../../../contract/message.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import type { Topic } from '../../entities/topics.ts';
+import type { Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { leaderMoves } from '../../inference/brokers/leader-moves.ts';
 import { pathKey, paths } from '../../inference/network/paths.ts';
@@ -75,9 +75,12 @@ export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
 
 /** A row for each broker that follows this one, and for each that it follows. */
 export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section {
-  const replicas = facts.replicas
-    .partitions(({ topic }) => topic.clusterId === broker.clusterId)
-    .flatMap((partition) => facts.replicas.of(partition).filter((replica) => involves(replica, broker)));
+  const partitions = facts.replicas.partitions(({ topic }) => topic.clusterId === broker.clusterId);
+  const replicasIn = (some: readonly Partition[]) =>
+    some.flatMap((partition) => facts.replicas.of(partition).filter((replica) => involves(replica, broker)));
+  // A large cluster has many partitions, and usually only a few of them can give a row.
+  const hasRows = replicasIn(partitions.filter((partition) => facts.replicas.isEventful(partition))).length > 0;
+  const replicas = hasRows ? replicasIn(partitions) : [];
   const outOfSync = (same: readonly Replica[]) => same.filter(({ row }) => row.isInSync === false && !row.isAdding).length;
   const rows = [...indexed(replicas, ({ leader }) => leader).values()]
     .flatMap((same) => [...indexed(same, ({ row }) => row.broker).values()])
