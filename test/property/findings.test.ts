@@ -111,7 +111,12 @@ for (const { name, segments, original, clientIds, servers } of cases) {
   });
 
   // Right behind a response of the same server, so that the requests don't bring a dead broker back to life.
-  const responses = segments.filter((segment) => segment.payloadLength > 1 && servers.includes(endpointsOf(segment)[0] ?? ''));
+  // A connection that is accepted after the last refusal rightly shows that the server has recovered.
+  const refusals = original.filter(({ code, severity }) => code === 'connection-refused' && severity === 'problem');
+  const refusedUntil = Math.min(...refusals.map(({ lastTime }) => Date.parse(lastTime ?? '') / 1000));
+  const responses = segments.filter(
+    (segment) => segment.payloadLength > 1 && servers.includes(endpointsOf(segment)[0] ?? '') && !(timeOf(segment) > refusedUntil),
+  );
   // That a listener serves anybody else is evidence against these two.
   if (responses.length > 0 && !original.some(({ code }) => code === 'login-wanted' || code === 'advertised-unreachable')) {
     test.serial(`unrelated admin requests change no blame: ${name}`, async (t) => {
