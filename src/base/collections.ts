@@ -82,3 +82,9 @@ export function interned<Key, Value>(
   }
   return value;
 }
+
+/** Splits off the quarter with the lowest `worth`, the earliest first among equals. Dropping many at once shares the cost of the sort. */
+export function withoutQuarter<Item>(items: readonly Item[], worth: (item: Item) => number): [kept: Item[], dropped: Set<Item>] {
+  const dropped = new Set(items.toSorted((one, other) => worth(one) - worth(other)).slice(0, Math.ceil(items.length / 4)));
+  return [items.filter((item) => !dropped.has(item)), dropped];
+}

@@ -21,7 +21,7 @@ const listFilter = (valueName: string, describe: string, listSpaces = /(?<=[^ ,]
   listSpaces,
 });
 /** Valid topics and config keys have no spaces, but a capture may have invalid ones. So spaces separate them only on Windows. */
-const kafkaNamesFilter = IS_WINDOWS ? listFilter : namesFilter;
+const topicsOrKeysFilter = IS_WINDOWS ? listFilter : namesFilter;
 /** The name of a group may contain spaces, so only those before a type separate resources. */
 const BEFORE_RESOURCE = /(?<=[^ ,]) +(?=(?:topic|group|broker|broker-logger|client-metrics):)/gi;
 
@@ -86,12 +86,12 @@ export const filterOptions = {
     'Only these resources: topic:orders, broker:1, "group:app-*", or of any type "orders*"',
     BEFORE_RESOURCE,
   ),
-  topic: kafkaNamesFilter(
+  topic: topicsOrKeysFilter(
     'NAMES',
     'Only these topics: short for --resource topic:NAME. NDJSON prints each matching exchange whole, including its other topics; --rows config does not',
   ),
   group: namesFilter('NAMES', 'Only these consumer groups: short for --resource group:NAME'),
-  key: kafkaNamesFilter('KEYS', 'Only these config keys: retention.ms, "retention.*", "/\\.ms$/"; the others are left out, and counted'),
+  key: topicsOrKeysFilter('KEYS', 'Only these config keys: retention.ms, "retention.*", "/\\.ms$/"; the others are left out, and counted'),
   'non-default': flag('Filters', "Only configs that don't have Kafka's default (with DescribeConfigs v0, some defaults may still appear)"),
   error: {
     ...listFilter('ERRORS', 'Only responses with an error: any, or these: 29, TOPIC_AUTHORIZATION_FAILED, TopicAuthorizationException'),
@@ -225,12 +225,12 @@ const {
 
 export const describeOptions = {
   ...unfiltered,
-  topic: kafkaNamesFilter('NAME', 'Describe this topic. A pattern that matches several gives an index of them'),
+  topic: topicsOrKeysFilter('NAME', 'Describe this topic. A pattern that matches several gives an index of them'),
   group: namesFilter('NAME', 'Describe this group'),
   'client-id': namesFilter('ID', 'Describe the clients with this client id'),
   client: listFilter('ADDRESS', 'Describe the clients on this host'),
   resource: listFilter('TYPE:NAME', 'Describe this resource: broker:1, broker:10.0.0.1:9092, topic:orders', BEFORE_RESOURCE),
-  key: kafkaNamesFilter('KEYS', 'Show these config keys, also if they have their defaults: retention.ms, "retention.*"'),
+  key: topicsOrKeysFilter('KEYS', 'Show these config keys, also if they have their defaults: retention.ms, "retention.*"'),
   full: flag('Output', 'Print all rows of each section, not only the 20 most important'),
   rows: rowsOption<DescribeRow['type']>([
     'finding',

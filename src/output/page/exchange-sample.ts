@@ -32,7 +32,8 @@ export class ExchangeSample {
   seen = 0;
   /** The proofs by {@link packetKey}; null until the exchange is found. */
   readonly proofs = new Map<string, KeptExchange | null>();
-  readonly #proofPackets = new Set<number>();
+  /** The numbers of their packets, sorted. */
+  #proofPackets: readonly number[] = [];
   readonly #pool = new FramePool();
   readonly #sampled = new Strata<KeptExchange>(({ frames }) => {
     for (const frame of frames) this.#pool.release(frame);
@@ -40,11 +41,10 @@ export class ExchangeSample {
   /** The exchanges that a first pass chose, each by its {@link keyOf}. */
   readonly #previewed = new Strata<number>();
   #chosen: ReadonlySet<number> | null = null;
-  /** How far a packet of a Produce or Fetch exchange was from its first one, in packet numbers. */
+  /** The greatest difference of packet numbers within one Produce or Fetch exchange. */
   #longestSpan = 0;
-  /** The first packets of the chosen exchanges, and of those that continue in another capture, where packet numbers say nothing. */
+  /** The first packets of the chosen exchanges, and of those that continue in another file, since each file numbers its own packets. */
   readonly #neededPackets = new Set<number>();
-  #sortedProofPackets: readonly number[] = [];
   readonly #describer: Describer;
   readonly #redact: (exchange: DecodedExchange) => DecodedExchange;
 
@@ -66,10 +66,7 @@ export class ExchangeSample {
 
   /** After {@link prove}: whether the sample has no use for the Produce or Fetch that begins in a packet. A proof may cite its response. */
   skips(first: PacketPosition): boolean {
-    const proofs = this.#sortedProofPackets;
-    const [from, to] = [first.number - this.#longestSpan, first.number + this.#longestSpan];
-    const next = proofs[countWhile(proofs, (number) => number < from)];
-    return this.#previewed.size > 0 && !this.#neededPackets.has(first.number) && (next === undefined || next > to);
+    return this.#previewed.size > 0 && !this.#neededPackets.has(first.number) && !this.#hasProofNear(first, this.#longestSpan);
   }
 
   /** Keeps the exchange if it is a proof or belongs to the sample. */
@@ -86,12 +83,10 @@ export class ExchangeSample {
 
   /** Marks as proofs the exchanges that have a frame beginning or ending in a claim's packet. Applies to kept and to future exchanges. */
   prove(claims: readonly Claim[]): void {
-    for (const packet of claims.flatMap(({ at }) => at ?? [])) {
-      this.proofs.set(packetKey(packet), null);
-      this.#proofPackets.add(packet.number);
-    }
+    const packets = claims.flatMap(({ at }) => at ?? []);
+    for (const packet of packets) this.proofs.set(packetKey(packet), null);
+    this.#proofPackets = [...this.#proofPackets, ...packets.map(({ number }) => number)].sort((one, other) => one - other);
     for (const key of this.#previewed.items()) this.#neededPackets.add(Math.floor(key / IDS_PER_PACKET));
-    this.#sortedProofPackets = [...this.#proofPackets].sort((one, other) => one - other);
     for (const kept of this.all()) this.#pin(kept);
   }
 
@@ -116,7 +111,13 @@ export class ExchangeSample {
   }
 
   #isProof(exchange: Exchange): boolean {
-    return packetsOf(exchange).some((packet) => this.#proofPackets.has(packet.number) && this.proofs.has(packetKey(packet)));
+    return packetsOf(exchange).some((packet) => this.#hasProofNear(packet, 0) && this.proofs.has(packetKey(packet)));
+  }
+
+  /** Whether the number of a proof's packet, in any capture, is at most `span` away from that of this packet. */
+  #hasProofNear({ number }: PacketPosition, span: number): boolean {
+    const next = this.#proofPackets[countWhile(this.#proofPackets, (each) => each < number - span)];
+    return next !== undefined && next <= number + span;
   }
 
   /** If several exchanges share a packet, a failed one is preferred as the proof. */

@@ -1,3 +1,4 @@
+import { withoutQuarter } from '../../../base/collections.ts';
 import { MAX_API_USAGES, MAX_STORE_TEXT, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { Client, Origin } from '../../../origin/origin.ts';
@@ -135,7 +136,7 @@ export interface TopicListing {
 /** The requests of each client, and what came just before each error and each close. */
 export class RequestLog extends Store {
   readonly usages = new Map<string, ApiUsage>();
-  /** The sum of the dropped usages of each server and API. Its origin has an arbitrary one of their clients. */
+  /** For each server and API, the sum of the usages that were dropped. The client in its `origin` has no meaning. */
   readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
   readonly closes = this.list<Close>('closed connections', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
@@ -158,8 +159,8 @@ export class RequestLog extends Store {
   }
 
   #dropQuietestQuarter(): void {
-    const quietestFirst = [...this.usages].sort(([, one], [, other]) => one.requests - other.requests);
-    for (const [key, usage] of quietestFirst.slice(0, Math.ceil(quietestFirst.length / 4))) {
+    const [, dropped] = withoutQuarter([...this.usages], ([, { requests }]) => requests);
+    for (const [key, usage] of dropped) {
       const { origin } = usage;
       this.droppedUsages.ensure(`${origin.apiKey} ${origin.server}`, () => new ApiUsage(origin)).include(usage);
       usage.isDropped = true;

@@ -76,11 +76,10 @@ export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
 /** A row for each broker that follows this one, and for each that it follows. */
 export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section {
   const partitions = facts.replicas.partitions(({ topic }) => topic.clusterId === broker.clusterId);
-  const replicasIn = (some: readonly Partition[]) =>
-    some.flatMap((partition) => facts.replicas.of(partition).filter((replica) => involves(replica, broker)));
-  // A large cluster has many partitions, and usually only a few of them can give a row.
-  const hasRows = replicasIn(partitions.filter((partition) => facts.replicas.isEventful(partition))).length > 0;
-  const replicas = hasRows ? replicasIn(partitions) : [];
+  const replicasOf = (partition: Partition) => facts.replicas.of(partition).filter((replica) => involves(replica, broker));
+  // Listing the replicas of a large cluster is slow, and a capture without replication traffic usually gives no row.
+  const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
+  const replicas = mayHaveRows ? partitions.flatMap(replicasOf) : [];
   const outOfSync = (same: readonly Replica[]) => same.filter(({ row }) => row.isInSync === false && !row.isAdding).length;
   const rows = [...indexed(replicas, ({ leader }) => leader).values()]
     .flatMap((same) => [...indexed(same, ({ row }) => row.broker).values()])

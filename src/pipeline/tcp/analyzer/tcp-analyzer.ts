@@ -24,6 +24,7 @@
 // - Taps never share state. Files that overlap in time are different taps (`Packet.tap`), and a path is described by the tap that saw most.
 //   Bytes are counted once, by sequence number.
 
+import { withoutQuarter } from '../../../base/collections.ts';
 import type { DiagnosticSink } from '../../../diagnostics.ts';
 import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
 import type { PacketPosition } from '../../capture/packet.ts';
@@ -259,9 +260,3 @@ function addressOf(endpoint: string): string {
 }
 
 const NO_DETAILS = { retransmissions: 0, idleMillis: 0, evidence: null, ttls: null } as const;
-
-/** Splits off the quarter with the lowest `worth`, the earliest first among equals. Dropping many at once shares the cost of the sort. */
-function withoutQuarter<Item>(items: readonly Item[], worth: (item: Item) => number): [kept: Item[], dropped: Set<Item>] {
-  const dropped = new Set(items.toSorted((one, other) => worth(one) - worth(other)).slice(0, Math.ceil(items.length / 4)));
-  return [items.filter((item) => !dropped.has(item)), dropped];
-}
