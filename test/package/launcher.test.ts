@@ -53,6 +53,8 @@ test('what few runs need is not loaded at the start', (t) => {
   const version = modules('--version');
   t.regex(version, /start\.cjs$/m);
   t.notRegex(version, /run\.cjs$/m);
+  const { sources } = JSON.parse(readFileSync('dist/bundle/cli/start.cjs.map', 'utf8'));
+  t.notRegex(sources.join('\n'), /\/src\/(?:pipeline|analysis)\//);
   const capture = modules('--quiet', '--format', 'ndjson', 'captures/kafka4.1-platformatic-v4.pcapng');
   t.regex(capture, /run\.cjs$/m);
   t.notRegex(capture, /^NativeModule tty$/m);

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import { countText, many } from '../../base/text/quantities.ts';
+import { CAPTURE_NAME } from '../../contract/capture-name.ts';
 import { DESCRIBED_BYTES, isKeyLog, mayBeCapture } from '../../dissection/file-content.ts';
 import { textTest } from '../../filters/pattern.ts';
 import { MAX_FOLDER_ENTRIES } from '../../limits.ts';
@@ -9,8 +10,6 @@ import { beginningOf } from '../io/file-beginning.ts';
 import { UsageError } from '../usage-error.ts';
 import { InputError } from './input-error.ts';
 
-/** Matches the file names of tcpdump and Wireshark, including rotated and compressed files: `kafka.pcap17`, `kafka.pcapng.gz`. */
-export const CAPTURE_NAME = /\.p?cap(?:ng)?[._-]?\d*(?:\.gz|\.zst)?$/i;
 /** How many skipped files a note lists by name. */
 const NAMED_FILES = 3;
 
