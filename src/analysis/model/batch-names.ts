@@ -16,7 +16,7 @@ const LONGEST_NAME = 249;
  * the same batches are sampled for the producer and for the consumer.
  */
 export function isSampled(batchesOfFlow: number, checksum: number): boolean {
-  return batchesOfFlow < 256 || checksum >>> 28 === 0;
+  return checksum >>> 28 === 0 || batchesOfFlow < 256;
 }
 
 /** The latest batch whose checksum fell into a slot. */

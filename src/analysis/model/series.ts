@@ -83,8 +83,7 @@ export class Counter {
   }
 
   add(time: number, records: number, bytes: number): void {
-    if (!this.put(time, records, bytes)) return;
-    while (this.#resolution.isExceeded(this.#data.length / 3)) this.widen();
+    if (this.put(time, records, bytes)) this.widenToFit();
   }
 
   get resolution(): Resolution {
@@ -128,19 +127,21 @@ export class Counter {
     return sum;
   }
 
-  private widen(): void {
+  private widenToFit(): void {
     const data = this.#data;
-    this.#resolution = this.#resolution.wider;
-    let kept = 0;
-    for (let at = 0; at < data.length; at += 3) {
-      const start = this.#resolution.bucketOf(data[at] as number);
-      const isNew = kept === 0 || data[kept - 3] !== start;
-      if (isNew) kept += 3;
-      data[kept - 3] = start;
-      data[kept - 2] = (data[at + 1] as number) + (isNew ? 0 : (data[kept - 2] as number));
-      data[kept - 1] = (data[at + 2] as number) + (isNew ? 0 : (data[kept - 1] as number));
+    while (this.#resolution.isExceeded(data.length / 3)) {
+      this.#resolution = this.#resolution.wider;
+      let kept = 0;
+      for (let at = 0; at < data.length; at += 3) {
+        const start = this.#resolution.bucketOf(data[at] as number);
+        const isNew = kept === 0 || data[kept - 3] !== start;
+        if (isNew) kept += 3;
+        data[kept - 3] = start;
+        data[kept - 2] = (data[at + 1] as number) + (isNew ? 0 : (data[kept - 2] as number));
+        data[kept - 1] = (data[at + 2] as number) + (isNew ? 0 : (data[kept - 1] as number));
+      }
+      data.length = kept;
     }
-    data.length = kept;
   }
 
   /** Returns whether a new bucket was added. */
@@ -204,8 +205,7 @@ export class Gauge {
   set(at: PacketPosition, value: number): void {
     this.seen = at;
     if (value === this.value) return;
-    if (!this.put(secondsOf(at), value)) return;
-    while (this.#resolution.isExceeded(this.#data.length / 2)) this.widen();
+    if (this.put(secondsOf(at), value)) this.widenToFit();
   }
 
   points(): Point[] {
@@ -251,16 +251,18 @@ export class Gauge {
     return both;
   }
 
-  private widen(): void {
+  private widenToFit(): void {
     const data = this.#data;
-    this.#resolution = this.#resolution.wider;
-    let kept = 4;
-    for (let at = kept; at < data.length; at += 2) {
-      if (this.#resolution.bucketOf(data[at] as number) > (data[kept - 2] as number)) kept += 2;
-      data[kept - 2] = data[at] as number;
-      data[kept - 1] = data[at + 1] as number;
+    while (this.#resolution.isExceeded(data.length / 2)) {
+      this.#resolution = this.#resolution.wider;
+      let kept = 4;
+      for (let at = kept; at < data.length; at += 2) {
+        if (this.#resolution.bucketOf(data[at] as number) > (data[kept - 2] as number)) kept += 2;
+        data[kept - 2] = data[at] as number;
+        data[kept - 1] = data[at + 1] as number;
+      }
+      data.length = kept;
     }
-    data.length = kept;
   }
 
   /** The start and the end of the change that led to the point at index `at`, within that point's bucket. */

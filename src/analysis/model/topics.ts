@@ -249,10 +249,12 @@ export class Topics extends PerClusterStore {
   #repeat(known: ListedState, state: PartitionState): ListedState {
     const shared = this.#shared.get(known);
     if (shared !== undefined && isSameState(shared, state)) return shared;
+    const { leader, isr, replicas, since, server, replaced } = known;
     const leaderEpoch = Math.max(known.leaderEpoch, state.leaderEpoch);
     const offlineReplicas = known.offlineReplicas ?? state.offlineReplicas?.slice();
     const seenInWindow = this.isInWindow(state.since) ? state.since : known.seenInWindow;
-    const copy = { ...known, leaderEpoch, offlineReplicas, seen: state.since, seenInWindow };
+    // The members are in the order of `#share`, so that V8 gives all states one hidden class. A spread would not.
+    const copy = { leader, leaderEpoch, isr, replicas, offlineReplicas, since, seen: state.since, seenInWindow, server, replaced };
     this.#shared.set(known, copy);
     return copy;
   }
