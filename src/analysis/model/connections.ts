@@ -3,13 +3,17 @@ import type { NotKafkaRow } from '../../contract/rows.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { isAfter } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Reason } from '../../pipeline/kafka/exchange.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import type { SecretField } from '../../protocol/decode/secret-fields.ts';
 import { Store, textLength } from './bounded.ts';
 import { originText } from './clients.ts';
+
+/** Nearly all exchanges take less time than this. */
+export const QUICK_MILLIS = 100;
+
 import { Holes } from './holes.ts';
 
 /** What a broker may wait for before it responds. */
@@ -117,6 +121,8 @@ export class Connections extends Store {
   readonly captureSpans: { first: PacketPosition; last: PacketPosition }[] = [];
   readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_SUMMARY_ROWS, textOf);
   readonly late = this.list<LateResponse>('late responses', MAX_SUMMARY_ROWS, textOf);
+  /** For the packets of a response that took more than {@link QUICK_MILLIS}, the first packet of its request. */
+  readonly slowRequests = new WeakMap<PacketTime, PacketTime>();
   readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers = this.map<number, CloseTrigger>(

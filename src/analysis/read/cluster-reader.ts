@@ -2,17 +2,15 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import { parseIsoTime } from '../../contract/time.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { TrafficObserver } from '../../dissection/interfaces.ts';
-import { elapsed } from '../../origin/instants.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, KafkaConnection, RequestHead } from '../../pipeline/kafka/exchange.ts';
 import type { ForeignProtocol } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
-import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { apiSet } from '../../protocol/schema/api-set.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { QUICK_MILLIS, type Scope } from '../scope/scope.ts';
+import type { Scope } from '../scope/scope.ts';
 import { offers } from './bootstraps.ts';
 import { Hooks } from './hooks.ts';
 import { logins } from './logins.ts';
@@ -108,11 +106,6 @@ export class ClusterReader implements TrafficObserver {
     const session = this.#sessions.of(connection);
     const origin = session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first);
     const exchange = new ReadExchange(origin, decoded, session);
-    // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding takes its time from them.
-    if (response !== null && (apiKey !== PRODUCE || decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS) {
-      this.#scope.slowRequests.set(origin.last, origin.first);
-      if (response.first !== origin.last) this.#scope.slowRequests.set(response.first, origin.first);
-    }
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
     this.#matcher?.countExchange(exchange, isChosen);

@@ -4,7 +4,7 @@ import type { Call, Reason } from '../../pipeline/kafka/exchange.ts';
 import { apiFacts, apiKeysOf, FETCH, PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { AllowedWait } from '../model/connections.ts';
-import { isClosed } from '../model/connections.ts';
+import { isClosed, QUICK_MILLIS } from '../model/connections.ts';
 import { PathMeter } from '../model/network.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 import type { Session } from './session.ts';
@@ -71,6 +71,11 @@ export const connections: Reader = {
         maxBytes,
         isCut: isClosed(reason),
       });
+    }
+    // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding takes its time from them.
+    if ((origin.apiKey !== PRODUCE || exchange.decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS) {
+      cluster.connections.slowRequests.set(origin.last, origin.first);
+      if (response.first !== origin.last) cluster.connections.slowRequests.set(response.first, origin.first);
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;

@@ -24,7 +24,7 @@ import { pathUses } from './network.ts';
 import { produces } from './produce.ts';
 import { profiles } from './profiles.ts';
 import type { Reader } from './reader.ts';
-import { replication } from './replication.ts';
+import { followerFetches, replication } from './replication.ts';
 import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
 import { sharePartitions } from './share-partitions.ts';
@@ -36,6 +36,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   // In the order in which they see an exchange.
   partitionStates,
   replication,
+  followerFetches,
   metadataLog,
   offers,
   bootstraps,

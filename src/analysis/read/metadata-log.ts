@@ -1,7 +1,8 @@
 import type { Origin } from '../../origin/origin.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
-import { type Bodies, entryOf, viewOf } from '../../protocol/decode/views.ts';
+import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { batchesOf } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
 /** Only records this recent are applied: a starting broker fetches old records, which say nothing about the present. */
@@ -11,21 +12,23 @@ const IN_CONTROLLED_SHUTDOWN = 1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
 export const metadataLog: Reader = {
-  metadataLog({ origin, request, response, decoded }, cluster) {
-    if (response === null || !('responses' in response) || decoded.response === null) return;
+  metadataLog({ origin, request, responseOutline: response, decoded }, cluster) {
+    if (response === null || decoded.response === null || decoded.response.error !== null) return;
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).
     const clusterId = request?.clusterId ?? null;
-    if (clusterId !== null && !response.errorCode) cluster.brokers.noteClusterOf(origin.server, clusterId);
-    const { logOffsets } = cluster.topics;
+    if (clusterId !== null && response.errorCode === 0) cluster.brokers.noteClusterOf(origin.server, clusterId);
     // The metadata log is one partition of one topic.
-    for (const partition of response.responses[0]?.partitions ?? []) {
-      for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, entryOf(partition, 'records')) ?? []) {
-        const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
-        // Every broker fetches every record.
-        if (!isFresh || Number(record.offset) <= (logOffsets.get(origin.server, 'latest') ?? -1) || !meaning.value?.data) continue;
-        logOffsets.set(origin.server, 'latest', Number(record.offset));
-        readRecord(meaning.value.data, origin, cluster);
-      }
+    const partition = response.topics[0]?.partitions[0];
+    if (partition === undefined) return;
+    const { logOffsets } = cluster.topics;
+    // Every broker fetches every record, so most responses have nothing new.
+    const isNew = (offset: number) => offset > (logOffsets.get(origin.server, 'latest') ?? -1);
+    if (!isNew(batchesOf(decoded, 'response', partition).nextOffset - 1)) return;
+    for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
+      const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
+      if (!isFresh || !isNew(Number(record.offset)) || !meaning.value?.data) continue;
+      logOffsets.set(origin.server, 'latest', Number(record.offset));
+      readRecord(meaning.value.data, origin, cluster);
     }
   },
 };

@@ -4,7 +4,7 @@ import type { Bodies } from '../../protocol/decode/views.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Service } from '../model/leader-signs.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
-import type { Reader } from './reader.ts';
+import type { ReadExchange, Reader } from './reader.ts';
 
 /** How many served partitions are checked for each server: enough to notice a server that serves the partitions of several leaders. */
 const LEADER_CHECKS = 32;
@@ -12,13 +12,12 @@ const LEADER_CHECKS = 32;
 /** What brokers say to each other and to the controller, and what Produce and Fetch show of leaders. */
 export const replication: Reader = {
   Fetch(exchange, cluster) {
-    const { origin, decoded, requestOutline, responseOutline } = exchange;
+    const { origin, decoded, responseOutline } = exchange;
     if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.response, cluster);
-    const nodeId = requestOutline?.replicaId ?? -1;
-    if (nodeId < 0 || decoded.request?.error) return;
+    const nodeId = followerOf(exchange);
+    if (nodeId < 0) return;
     origin.client.nodeId = nodeId;
     if (decoded.isOfMetadataLog) return;
-    cluster.servers.followerFetched(nodeId, origin);
     checkLeader(origin, responseOutline, cluster);
     readServed(origin, responseOutline, 'follower', cluster);
   },
@@ -54,6 +53,19 @@ export const replication: Reader = {
     if (decoded.response?.hasErrorCode) readNamedLeaders(origin, exchange.response, cluster);
   },
 };
+
+/** When each follower fetched, which shows when its broker was up. */
+export const followerFetches: Reader = {
+  Fetch(exchange, { servers }) {
+    const nodeId = followerOf(exchange);
+    if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.followerFetched(nodeId, exchange.origin);
+  },
+};
+
+/** The node id of the broker that sent a Fetch; negative for a consumer, and for an incomplete request. */
+function followerOf({ decoded, requestOutline }: ReadExchange<'Fetch'>): number {
+  return decoded.request?.error ? -1 : (requestOutline?.replicaId ?? -1);
+}
 
 /** Only a leader accepts records and serves followers. Consumers may fetch from any replica (`FetchParams.fetchOnlyLeader`). */
 function readServed(origin: Origin, response: Outline | null, kind: Service['kind'], { topics }: Cluster): void {

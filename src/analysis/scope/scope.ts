@@ -15,9 +15,6 @@ import { type CountingStores, emptyCounts } from '../model/counts.ts';
 import { Matches } from './matches.ts';
 import { resourceOf } from './names.ts';
 
-/** Nearly all exchanges take less time than this. */
-export const QUICK_MILLIS = 100;
-
 /** A network event that is not an exchange, such as a connection. A missing member matches any filter. */
 interface Occurrence {
   readonly client?: string;
@@ -49,8 +46,6 @@ export class Scope {
     readonly offsets: CountingStores;
   };
   readonly matches = new Matches(this.cluster.limits, this.cluster.brokers);
-  /** The start of the request for each response that was not quick ({@link QUICK_MILLIS}). `--since` compares the times of requests. */
-  readonly slowRequests = new WeakMap<PacketTime, PacketTime>();
   /** The first packet that has a timestamp. Offsets such as `+30s` count from it. */
   start: PacketPosition | null = null;
 

@@ -12,8 +12,9 @@ import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';
 import type { Finding } from '../findings/rule.ts';
 import { derived } from '../model/cluster.ts';
+import { QUICK_MILLIS } from '../model/connections.ts';
 import { resourceOf, statedNames } from './names.ts';
-import { QUICK_MILLIS, type Scope } from './scope.ts';
+import type { Scope } from './scope.ts';
 
 /** A time without a date, such as `--since 18:15`, is unambiguous in a capture of at most this length. */
 const UNAMBIGUOUS_MILLIS = 22 * 3_600_000;
@@ -134,7 +135,8 @@ function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidenc
   if (provenAt === null || start === null || end === null || isoTime(provenAt) === null) return [];
   // A trace also shows the steps that led up to the evidence.
   const from = cause ?? (view === 'trace' && first !== null && elapsed(first, provenAt) > 0 ? first : provenAt);
-  const began = millisOf(scope.slowRequests.get(from) ?? from) - QUICK_MILLIS;
+  // `--since` compares the times of requests.
+  const began = millisOf(scope.cluster.connections.slowRequests.get(from) ?? from) - QUICK_MILLIS;
   let since = Math.floor(began / QUICK_MILLIS) * QUICK_MILLIS;
   let until = Math.ceil((Math.max(millisOf(last ?? end), millisOf(provenAt)) + RECOVERY_MILLIS) / 1000) * 1000;
   const chosen = scope.span;
