@@ -89,6 +89,16 @@ test('a name without a capture is a missing file', async (t) => {
   t.regex(stderr, /invoices: capture-unreadable: no such file/);
 });
 
+for (const words of [['topic', 'invoices'], ['invoices'], ['-f', 'table', 'topic', 'invoices']]) {
+  test(`describe ${words.join(' ')} says nothing about the contents of a missing capture`, async (t) => {
+    t.like(await runCli(['describe', ...words, 'gone.pcap']), {
+      code: 1,
+      stdout: '',
+      stderr: 'kafka-dissect: error: gone.pcap: capture-unreadable: no such file\n',
+    });
+  });
+}
+
 test('the word after --redact is never looked up or printed', async (t) => {
   const { code, stderr } = await runCli(['describe', '--redact', 'invoices', INCIDENT]);
   t.is(code, 1);

@@ -1,3 +1,4 @@
+import type { SummaryRecord } from '../../contract/records.ts';
 import type { Answer } from '../../library/answer.ts';
 import { filterOptionsOf } from '../arguments/filter-options.ts';
 import { type AnswerArguments, RowPrinter, type ShowRows } from '../print/answers.ts';
@@ -18,6 +19,10 @@ export async function printAnswer<Row extends object>(
   const printer = await RowPrinter.create(parsed, show, run);
   const record = await run.read(answer);
   // If no capture could be read, print no tables. NDJSON and CSV still get the row that reports the failure.
-  const isUnread = record.packets === 0 && record.lost['capture-unreadable'] !== undefined;
-  if (!isUnread || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);
+  if (!isUnread(record) || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);
+}
+
+/** Whether no capture could be read. The error says so, and a statement about the contents would be false. */
+export function isUnread({ packets, lost }: SummaryRecord): boolean {
+  return packets === 0 && lost['capture-unreadable'] !== undefined;
 }
