@@ -41,7 +41,7 @@ export class Misses {
       }),
     );
     if (near.size > 0) return [`Similar ${this.#noun}: ${quotedNames([...near])}.`];
-    return names.length === 0 ? [] : [`Other ${this.#noun}: ${quotedNames(names.sort())}.`];
+    return names.length === 0 ? [] : [`The capture has other ${this.#noun}: ${quotedNames(names.sort())}.`];
   }
 }
 

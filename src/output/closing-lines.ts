@@ -28,11 +28,11 @@ export function summaryLines(summary: SummaryRecord, { countedApi, isTerminal = 
     `  frames       ${counted(frames.requests, 'request')}, ${counted(frames.responses, 'response')}`,
     ...(isTerminal && countedApi !== undefined ? [] : [exchanges]),
     ...(edges === 0 ? [] : [skipped]),
-    `  lost         ${lost.join(', ') || (edges === 0 ? 'nothing' : 'nothing else')}`,
+    `  lost         ${lost.join(', ') || (edges === 0 ? 'nothing' : 'nothing, apart from the skipped bytes')}`,
   ];
 }
 
 function exchangesText({ exchanges: { complete, partial, unanswered }, filteredOut = 0 }: SummaryRecord): string {
-  if (filteredOut > 0 && complete + partial + unanswered === 0) return `none passes the filters, ${filteredOut} left out`;
+  if (filteredOut > 0 && complete + partial + unanswered === 0) return `none shown, ${filteredOut} left out by filters`;
   return `${complete} complete, ${partial} partial, ${unanswered} unanswered${filteredOut === 0 ? '' : `, ${filteredOut} more left out by filters`}`;
 }

@@ -5,11 +5,11 @@ const SAMPLE = 'captures/incident-max-message-bytes.pcap.gz';
 
 for (const [line, expected] of [
   ['summary -f table --topic invoice', /^Nothing matches --topic invoice\.\nSimilar names: "invoices"\.\n/],
-  ['describe -f table --topic zzz', /^Nothing matches --topic zzz\.\nOther names: "invoices", "orders", "2fQe/],
+  ['describe -f table --topic zzz', /^Nothing matches --topic zzz\.\nThe capture has other names: "invoices", "orders", "2fQe/],
   ['summary --client-id biling', /: Nothing matches --client-id biling\.\n {2}Similar client ids: "billing"\./],
   ['summary -f table --client-id kafka-ui --error', /^Nothing matches --client-id kafka-ui --error any\.\n/],
   ['summary -f table --redact --topic invoice', /^Nothing matches --topic TOPIC\.\n(?!Similar)/],
-  ['traffic -f table --server 192.0.2.1', /^Nothing matches --server 192.0.2.1\.\nOther servers: "127.0.10.1:9092", /],
+  ['traffic -f table --server 192.0.2.1', /^Nothing matches --server 192.0.2.1\.\nThe capture has other servers: "127.0.10.1:9092", /],
   ['traffic -f table --since 14:00', /^Nothing matches --since 14:00\.\nThe capture covers 2026-12-25 00:19:47 to 00:20:17 UTC/],
   ['timeline -f table --key max.mesage.bytes', /Similar config keys: "max.message.bytes"/],
   ['diff --left @+6s --right @+18s --topic invoice', /Similar names: "invoices"/],
