@@ -10,11 +10,10 @@ import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import type { SecretField } from '../../protocol/decode/secret-fields.ts';
 import { Store, textLength } from './bounded.ts';
 import { originText } from './clients.ts';
+import { Holes } from './holes.ts';
 
 /** Nearly all exchanges take less time than this. */
 export const QUICK_MILLIS = 100;
-
-import { Holes } from './holes.ts';
 
 /** What a broker may wait for before it responds. */
 export interface AllowedWait {
@@ -121,8 +120,8 @@ export class Connections extends Store {
   readonly captureSpans: { first: PacketPosition; last: PacketPosition }[] = [];
   readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_SUMMARY_ROWS, textOf);
   readonly late = this.list<LateResponse>('late responses', MAX_SUMMARY_ROWS, textOf);
-  /** For the packets of a response that took more than {@link QUICK_MILLIS}, the first packet of its request. */
-  readonly slowRequests = new WeakMap<PacketTime, PacketTime>();
+  /** Maps the first and last packet of a response to the first packet of its request, if it took more than {@link QUICK_MILLIS}. */
+  readonly requestOfSlowResponse = new WeakMap<PacketTime, PacketTime>();
   readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers = this.map<number, CloseTrigger>(

@@ -48,7 +48,7 @@ export class ReplicaQuery {
     return this.#partitions.filter(isChosen).sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index);
   }
 
-  /** False if no follower of the partition was seen to fetch, and none can be out of sync. */
+  /** Whether a follower of the partition was seen to fetch, or may be out of sync. */
   mayShowReplication(partition: Partition): boolean {
     this.#eventful ??= knownPartitions(this.#scope.cluster, 'eventful');
     return this.#logs.has(partition) || this.#reassignments.has(partition) || this.#eventful.has(partition);

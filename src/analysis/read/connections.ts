@@ -72,10 +72,10 @@ export const connections: Reader = {
         isCut: isClosed(reason),
       });
     }
-    // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding takes its time from them.
+    // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding begins at one.
     if ((origin.apiKey !== PRODUCE || exchange.decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS) {
-      cluster.connections.slowRequests.set(origin.last, origin.first);
-      if (response.first !== origin.last) cluster.connections.slowRequests.set(response.first, origin.first);
+      cluster.connections.requestOfSlowResponse.set(origin.last, origin.first);
+      if (response.first !== origin.last) cluster.connections.requestOfSlowResponse.set(response.first, origin.first);
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;

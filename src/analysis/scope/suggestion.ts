@@ -135,8 +135,8 @@ function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidenc
   if (provenAt === null || start === null || end === null || isoTime(provenAt) === null) return [];
   // A trace also shows the steps that led up to the evidence.
   const from = cause ?? (view === 'trace' && first !== null && elapsed(first, provenAt) > 0 ? first : provenAt);
-  // `--since` compares the times of requests.
-  const began = millisOf(scope.cluster.connections.slowRequests.get(from) ?? from) - QUICK_MILLIS;
+  // `--since` selects exchanges by their requests, so a response is included only if the range begins before its request.
+  const began = millisOf(scope.cluster.connections.requestOfSlowResponse.get(from) ?? from) - QUICK_MILLIS;
   let since = Math.floor(began / QUICK_MILLIS) * QUICK_MILLIS;
   let until = Math.ceil((Math.max(millisOf(last ?? end), millisOf(provenAt)) + RECOVERY_MILLIS) / 1000) * 1000;
   const chosen = scope.span;

@@ -14,7 +14,7 @@ import { formatOf, printsTables, tablesOf, withRowFormat } from '../print/answer
 import { filterText, nothingMatches } from '../print/filter-notes.ts';
 import { filterFor, findSubject } from '../run/find-subject.ts';
 import { Run } from '../run/run.ts';
-import { answerSettings, isUnread, printAnswer } from '../run/run-answer.ts';
+import { answerSettings, isUnreadable, printAnswer } from '../run/run-answer.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Parsed = Arguments<typeof describeOptions>;
@@ -34,7 +34,7 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
         isEmpty = false;
         yield row;
       }
-      if (!isEmpty || !answer.subject || isUnread(record)) return;
+      if (!isEmpty || !answer.subject || isUnreadable(record)) return;
       const hasPage = answer.pages(record, NO_STYLE).length > 0;
       const onlyOnPage = [
         `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
@@ -58,7 +58,7 @@ function withSubject({ subject, ...parsed }: Parsed, { stdin }: Streams): Parsed
 }
 
 async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, record: SummaryRecord): Promise<void> {
-  if (isUnread(record)) return;
+  if (isUnreadable(record)) return;
   const { printer, cells: cellsOf } = await tablesOf(parsed, run);
   const isFull = parsed.full === true || formatOf(parsed, run.streams) === 'markdown';
   answer.observer.snapshot(record);

@@ -11,7 +11,7 @@ import { type AnswerArguments, tablesOf } from '../print/answers.ts';
 import { UsageError } from '../usage-error.ts';
 import { InputError } from './input-error.ts';
 import type { Run } from './run.ts';
-import { isUnread } from './run-answer.ts';
+import { isUnreadable } from './run-answer.ts';
 
 /** The filter for a subject that the user named. An IP address stands for the clients on that host. */
 export function filterFor(kind: SubjectKind, name: string): FilterOptions {
@@ -28,7 +28,7 @@ export async function findSubject(name: string, parsed: AnswerArguments, run: Ru
     throw new InputError(`${shown} is not a file\nA pipe or an interface is read once, so give the kind too: describe topic ${shown}`);
   const answer = subjectNamesAnswer();
   const record = await run.read(answer);
-  if (run.isInterrupted || isUnread(record)) return null;
+  if (run.isInterrupted || isUnreadable(record)) return null;
   const all = [...answer.rows(record)];
   const found = all.filter((each) => each.name === name);
   const misses = new Misses('names', [name]);

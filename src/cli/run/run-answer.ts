@@ -19,10 +19,10 @@ export async function printAnswer<Row extends object>(
   const printer = await RowPrinter.create(parsed, show, run);
   const record = await run.read(answer);
   // If no capture could be read, print no tables. NDJSON and CSV still get the row that reports the failure.
-  if (!isUnread(record) || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);
+  if (!isUnreadable(record) || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);
 }
 
-/** Whether no capture could be read. The error says so, and a statement about the contents would be false. */
-export function isUnread({ packets, lost }: SummaryRecord): boolean {
+/** Whether no capture could be read. A command then prints only that error, and must not claim that nothing matches. */
+export function isUnreadable({ packets, lost }: SummaryRecord): boolean {
   return packets === 0 && lost['capture-unreadable'] !== undefined;
 }

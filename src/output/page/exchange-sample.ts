@@ -32,7 +32,7 @@ export class ExchangeSample {
   seen = 0;
   /** The proofs by {@link packetKey}; null until the exchange is found. */
   readonly proofs = new Map<string, KeptExchange | null>();
-  /** The numbers of their packets, sorted. */
+  /** The packet numbers of the proofs, sorted. */
   #proofPackets: readonly number[] = [];
   readonly #pool = new FramePool();
   readonly #sampled = new Strata<KeptExchange>(({ frames }) => {
@@ -43,7 +43,7 @@ export class ExchangeSample {
   #chosen: ReadonlySet<number> | null = null;
   /** The greatest difference of packet numbers within one Produce or Fetch exchange. */
   #longestSpan = 0;
-  /** The first packets of the chosen exchanges, and of those that continue in another file, since each file numbers its own packets. */
+  /** The first packets of exchanges that are never skipped: the chosen ones, and those that span two files and so have no known length. */
   readonly #neededPackets = new Set<number>();
   readonly #describer: Describer;
   readonly #redact: (exchange: DecodedExchange) => DecodedExchange;
@@ -114,7 +114,7 @@ export class ExchangeSample {
     return packetsOf(exchange).some((packet) => this.#hasProofNear(packet, 0) && this.proofs.has(packetKey(packet)));
   }
 
-  /** Whether the number of a proof's packet, in any capture, is at most `span` away from that of this packet. */
+  /** Whether some proof is within `span` packets of this one. Only packet numbers are compared, not their files. */
   #hasProofNear({ number }: PacketPosition, span: number): boolean {
     const next = this.#proofPackets[countWhile(this.#proofPackets, (each) => each < number - span)];
     return next !== undefined && next <= number + span;
