@@ -19,4 +19,4 @@ const files = [
 ];
 
 // biome-ignore lint/style/noDefaultExport: AVA asks for it
-export default { files, timeout: '10m', workerThreads: false };
+export default { files, require: ['./dist/test/helpers/compiler-flags.js'], timeout: '10m', workerThreads: false };
