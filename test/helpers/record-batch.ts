@@ -1,4 +1,5 @@
 import { crc32c } from '../../src/base/wire/crc32c.ts';
+import { concat } from './packets.ts';
 
 /** A record in a batch. Its key and its value may each be null. */
 export interface PlainRecord {
@@ -8,9 +9,9 @@ export interface PlainRecord {
 
 /** Builds an uncompressed record batch with magic 2 (Kafka's documentation, "Record Batch"), in base64 as `encodeFrame` expects. */
 export function recordBatch(baseOffset: number, timestamp: number, records: readonly PlainRecord[]): string {
-  const bodies = records.map(({ key, value }, index) => {
-    const body = Buffer.from([0, 0, ...varint(index), ...field(key), ...field(value), 0]);
-    return Buffer.from([...varint(body.length), ...body]);
+  const bodies = records.flatMap(({ key, value }, index) => {
+    const body = concat([0, 0], varint(index), ...field(key), ...field(value), [0]);
+    return [new Uint8Array(varint(body.length)), body];
   });
   const header = Buffer.alloc(61);
   const batch = Buffer.concat([header, ...bodies]);
@@ -35,8 +36,8 @@ export function configRecord(resourceType: number, resourceName: string, name: s
   };
 }
 
-function field(bytes: Uint8Array | null): number[] {
-  return bytes === null ? varint(-1) : [...varint(bytes.length), ...bytes];
+function field(bytes: Uint8Array | null): [length: number[], content: Uint8Array | []] {
+  return [varint(bytes?.length ?? -1), bytes ?? []];
 }
 
 /** Encodes a signed integer as a zigzag varint. */
