@@ -3,7 +3,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
-import { whyMissing } from '../helpers/maven.ts';
+import { QUICK_JAVA, whyMissing } from '../helpers/maven.ts';
 import { cliPath, runScript } from '../helpers/run-cli.ts';
 import { examplesOf, shows } from './console.ts';
 import { duckdb, testExamples } from './examples.ts';
@@ -14,6 +14,7 @@ const missingForSpark = missingForTable ?? whyMissing('java') ?? whyMissing('spa
 let folder = '';
 // Else Spark listens at an address of the machine, and fails where its name has none.
 process.env['SPARK_LOCAL_IP'] = '127.0.0.1';
+process.env['SPARK_SUBMIT_OPTS'] ??= QUICK_JAVA.join(' ');
 
 /** The command; the first time that Spark runs it on later captures, it kills Spark's process for the task after some lines. */
 const killingOnce = `

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { kafkaClients } from '../../tools/kafka-releases.ts';
-import { mavenJar, whyMissing, whyNoJar } from './maven.ts';
+import { mavenJar, QUICK_JAVA, whyMissing, whyNoJar } from './maven.ts';
 import { cachedFolder, execute } from './tool-cache.ts';
 
 const PROGRAM = join('test', 'differential', 'java', 'KafkaOracle.java');
@@ -77,11 +77,7 @@ function classPath(release: string): string {
 
 function run(release: string, mode: string, input: string): string[] {
   const options = { input, encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES } as const;
-  const result = spawnSync(
-    'java',
-    ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath(release), 'KafkaOracle', mode],
-    options,
-  );
+  const result = spawnSync('java', [...QUICK_JAVA, '-cp', classPath(release), 'KafkaOracle', mode], options);
   if (result.status !== 0) throw new Error(`java failed: ${result.error ?? ''}${result.stderr}`);
   return result.stdout.trimEnd().split('\n');
 }

@@ -1,10 +1,17 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { TOOL_CACHE } from './tool-cache.ts';
+import { execute, TOOL_CACHE } from './tool-cache.ts';
 
 const CACHE = join(TOOL_CACHE, 'jars');
-const FETCH_TIMEOUT_MS = 5 * 60_000;
+
+/** JVM options for a short run, which gains nothing from the optimizing compiler or from a parallel garbage collector. */
+export const QUICK_JAVA = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+
+/** Runs Maven to completion. Throws an error with its output if it fails. */
+export function runMaven(...words: readonly string[]): void {
+  execute('mvn', ['-q', '-B', ...words], { env: { MAVEN_OPTS: QUICK_JAVA.join(' '), ...process.env } });
+}
 
 /** Returns the reason why `command` (such as `mvn` or `java`) cannot be run on this machine, or null if it can. */
 export function whyMissing(command: string): string | null {
@@ -33,11 +40,7 @@ export function mavenJar(coordinates: string): string {
   // Test files run in parallel, so each downloads into its own folder and then moves the complete jar into place atomically.
   const partial = mkdtempSync(join(CACHE, 'partial-'));
   try {
-    const result = spawnSync('mvn', ['-q', '-B', 'dependency:copy', `-Dartifact=${coordinates}`, `-DoutputDirectory=${partial}`], {
-      encoding: 'utf8',
-      timeout: FETCH_TIMEOUT_MS,
-    });
-    if (!readdirSync(partial).includes(name)) throw new Error(`Maven didn't bring ${coordinates}: ${result.stdout}${result.stderr}`);
+    runMaven('dependency:copy', `-Dartifact=${coordinates}`, `-DoutputDirectory=${partial}`);
     renameSync(join(partial, name), path);
   } finally {
     rmSync(partial, { recursive: true });

@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { type SpawnOptions, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -38,7 +38,7 @@ export function pythonWith(name: string, ...requirements: readonly string[]): st
 }
 
 /** Runs a program to completion. Throws an error with its output unless it exits with status 0. */
-export function execute(command: string, words: readonly string[], cwd?: string): void {
-  const result = spawnSync(command, words, { cwd, encoding: 'utf8', timeout: FETCH_TIMEOUT_MS });
+export function execute(command: string, words: readonly string[], options: Pick<SpawnOptions, 'cwd' | 'env'> = {}): void {
+  const result = spawnSync(command, words, { ...options, encoding: 'utf8', timeout: FETCH_TIMEOUT_MS });
   if (result.status !== 0) throw new Error(`${command} ${words.join(' ')} failed: ${result.error ?? ''}${result.stdout}${result.stderr}`);
 }

@@ -1,5 +1,6 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { runMaven } from '../helpers/maven.ts';
 import { cachedFolder, execute, pythonWith } from '../helpers/tool-cache.ts';
 
 const CLIENTS = join('test', 'live', 'clients');
@@ -9,8 +10,7 @@ export function mavenLibraries(name: string, ...coordinates: readonly string[]):
   const folder = cachedFolder(join('libraries', name), (partial) => {
     const pom = join(partial, 'pom.xml');
     writeFileSync(pom, pomOf(coordinates));
-    const copy = ['dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${partial}`];
-    execute('mvn', ['-q', '-B', '-f', pom, ...copy]);
+    runMaven('-f', pom, 'dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${partial}`);
   });
   return join(folder, '*');
 }
@@ -34,7 +34,7 @@ function pomOf(coordinates: readonly string[]): string {
 export function javaScriptClients(): string {
   const folder = cachedFolder('live-npm', (partial) => {
     for (const file of ['package.json', 'package-lock.json']) cpSync(join(CLIENTS, file), join(partial, file));
-    execute('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], partial);
+    execute('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: partial });
   });
   // Node resolves imports relative to the script, so the scripts are copied next to node_modules.
   cpSync(CLIENTS, folder, { recursive: true });

@@ -12,7 +12,7 @@ mkdirSync(folder, { recursive: true });
 
 const cluster = new Cluster();
 const goClients = join(cluster.folder, 'clients');
-execute('go', ['build', '-buildvcs=false', '-o', goClients], 'test/live/cluster/go');
+execute('go', ['build', '-buildvcs=false', '-o', goClients], { cwd: 'test/live/cluster/go' });
 await cluster.start();
 for (const [name, play] of Object.entries(situations)) {
   if (names.length > 0 && !names.includes(name)) continue;
