@@ -11,9 +11,12 @@ const QUIET = [
   '--disable-gpu',
 ];
 
-/** The path of an installed Chromium, or null if there is none. */
+/**
+ * The path of an installed Chromium, or null if there is none. The headless shell is preferred: it has the same engine, but doesn't build a
+ * window with a toolbar for each browser context.
+ */
 export const chromiumPath: string | null =
-  ['chromium', 'chromium-browser', 'google-chrome']
+  ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
     .map((name) => spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim())
     .find(Boolean) ?? null;
 

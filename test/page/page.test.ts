@@ -8,6 +8,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import type { Report } from '../../src/output/page/report.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { runCli } from '../helpers/run-cli.ts';
+import { sameValue } from '../helpers/same-value.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
 import { incident, manyTopics, pageOf } from './incident.ts';
 
@@ -75,7 +76,7 @@ inBrowser(`a dropped capture gives the report that the command gives, of every c
     const path = join('captures', name);
     const call = `dissectInPage(${JSON.stringify(path)}, ${JSON.stringify(readFileSync(path).toString('base64'))})`;
     const report = (await page.evaluate(call)) as Report;
-    t.deepEqual(report, (await pageOf(path)).report, name);
+    sameValue(t, report, (await pageOf(path)).report, name);
   }
 });
 
@@ -371,9 +372,12 @@ for (const [colorScheme, width] of [
       const { page } = await openPage(browser, path, { colorScheme, viewport: { width, height: 900 } });
       if (path !== emptyPath) await page.locator('#tree, #configs, article').waitFor();
       await page.evaluate(readFileSync('node_modules/axe-core/axe.min.js', 'utf8'));
-      const found = (await page.evaluate('axe.run()')) as { violations: { id: string; nodes: { html: string }[] }[] };
+      // Describing the elements that pass, and copying them out of the page, takes longer than the checks.
+      const violations = await page.evaluate<{ id: string; nodes: { html: string }[] }[]>(
+        "axe.run({ resultTypes: ['violations'] }).then((results) => results.violations)",
+      );
       t.deepEqual(
-        found.violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`),
+        violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`),
         [],
       );
       t.true(((await page.evaluate('document.documentElement.scrollWidth')) as number) <= width);
