@@ -19,28 +19,30 @@ function compressed(records: number, valueBytes: number): Buffer {
 }
 
 const VALUE_BYTES = 2 ** 18;
-const inspections = [
-  ['records', MAX_INSPECTED_RECORDS, 10_000, 1],
-  ['bytes', MAX_INSPECTED_BYTES / VALUE_BYTES, 8, VALUE_BYTES],
-] as const;
+const inspections = {
+  MAX_INSPECTED_RECORDS: { maxRecords: MAX_INSPECTED_RECORDS, perBatch: 10_000, valueBytes: 1 },
+  MAX_INSPECTED_BYTES: { maxRecords: MAX_INSPECTED_BYTES / VALUE_BYTES, perBatch: 8, valueBytes: VALUE_BYTES },
+};
 
-for (const [what, most, perBatch, valueBytes] of inspections) {
-  test.serial(`keys and values are counted up to a number of ${what}, and the page says so`, async (t) => {
+for (const [limit, { maxRecords, perBatch, valueBytes }] of Object.entries(inspections)) {
+  test.serial(`keys and values are counted up to ${limit}, and the page says so`, async (t) => {
     const records = [compressed(perBatch, valueBytes)];
-    const script = range(most / perBatch + 1).map((index) => produce(index, { 'orders-0': { baseOffset: index * perBatch, records } }));
+    const script = range(maxRecords / perBatch + 1).map((index) =>
+      produce(index, { 'orders-0': { baseOffset: index * perBatch, records } }),
+    );
     const page = await pageOf(['--topic', 'orders'], scratchFile(t, 'a.pcap', captureOf({ script })));
-    t.regex(textOf(page, 'Keys and values'), new RegExp(`of the first ${most.toLocaleString('en-US')} records written`));
+    t.regex(textOf(page, 'Keys and values'), new RegExp(`of the first ${maxRecords.toLocaleString('en-US')} records written`));
   });
 }
 
-test.serial('the offsets of too many partitions are dropped and reported', async (t) => {
+test.serial('the offsets of partitions beyond MAX_PARTITION_DETAILS are dropped and reported', async (t) => {
   const one = { currentLeaderEpoch: -1, timestamp: -2, errorCode: 0, offset: 0, leaderEpoch: 0 };
   const topics = [{ name: 'orders', partitions: range(MAX_PARTITION_DETAILS + 1).map((partitionIndex) => ({ ...one, partitionIndex })) }];
   const file = scratchFile(t, 'a.pcap', captureOf({ script: [changed(listOffsets(0, -2, 0), { topics }, { topics })] }));
   t.regex((await runCli(['describe', '--topic', 'orders', file])).stderr, /a limit was reached, and 1 details of partitions were dropped/);
 });
 
-test.serial('with too many clients, the totals of a broker stay exact and the busiest client stays first', async (t) => {
+test.serial('with too many clients for MAX_API_USAGES, the totals of a broker stay exact and the busiest client stays first', async (t) => {
   const clients = MAX_API_USAGES / 2 + 10;
   const busiest = range(50).map((index) => heartbeat(index / 1000));
   const others = range(clients).flatMap((index) =>

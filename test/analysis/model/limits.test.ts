@@ -93,7 +93,7 @@ test('times are measured for a limited number of API keys', (t) => {
   t.is(apis.filter(({ times }) => times !== null).length, MAX_MEASURED_APIS);
 });
 
-test("the count of a client's busiest minute is capped", (t) => {
+test("the count of a client's busiest minute is capped at MAX_WINDOW_REQUESTS", (t) => {
   const { busiest } = new Cluster().requests.ofConfigClient('app');
   for (let n = 0; n <= MAX_WINDOW_REQUESTS; n++) busiest.add(at);
   t.is(busiest.most, MAX_WINDOW_REQUESTS);

@@ -44,7 +44,7 @@ test('the configs of the chosen topic are kept after others have filled the stor
   t.deepEqual(['a', 'b', 'orders'].map(isKept), [true, false, true]);
 });
 
-test("the chosen client's error outlasts a flood of others", async (t) => {
+test("the chosen client's error is kept when other clients' errors reach MAX_SUMMARY_ROWS", async (t) => {
   const refused = describe(1, 'topic:orders', [], { errorCode: 29 });
   const results = Array.from({ length: MAX_SUMMARY_ROWS }, (_, at) => ({
     errorCode: 3,
