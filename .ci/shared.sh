@@ -23,22 +23,23 @@ step_shared-use() { warm shared_check use; }
 step_shared-ease() { shared_check ease; }
 step_shared-open() {
   warm shared_check captures --dir "$shared/open"
-  offline counted node "$shared/open/safe/check.mjs"
-  offline counted node "$shared/open/core/check-memory.mjs"
+  run_checker "$shared/open/safe/check.mjs"
+  run_checker "$shared/open/core/check-memory.mjs"
 }
 step_shared-answers() { shared_check answers; }
 step_shared-released() { warm shared_check released; }
 step_shared-library() { shared_check library; }
 step_shared-terminal() {
   shared_check terminal
-  offline counted node "$shared/todo/review/check.mjs"
+  run_checker "$shared/todo/review/check.mjs"
 }
 step_shared-todo() { warm shared_check captures --dir "$shared/todo"; }
 step_shared-pending() {
   local pending=$shared/pending
-  quick_start offline counted node "$pending/oracle/check.mjs"
-  quick_start offline counted node "$pending/review/check.mjs"
-  quick_start offline counted node "$pending/pages/check.mjs"
+  # Its cases on a terminal still start processes, so it gains from quick_start too.
+  quick_start warm run_checker "$pending/oracle/check.mjs"
+  quick_start run_checker "$pending/review/check.mjs"
+  quick_start run_checker "$pending/pages/check.mjs"
   local folder
   for folder in configs cluster software; do
     warm shared_check captures --dir "$pending/$folder"
@@ -46,7 +47,7 @@ step_shared-pending() {
   done
   warm shared_check captures --dir "$pending/review"
 }
-step_shared-faults() { quick_start offline counted node "$shared/pending/faults/check.mjs"; }
+step_shared-faults() { warm run_checker "$shared/pending/faults/check.mjs"; }
 step_shared-pages() { quick_start shared_check pages --all; }
 step_shared-messages() { offline check node "$shared/apis/compare.mjs" --expected "$shared/apis/expected"; }
 
@@ -59,7 +60,11 @@ shared_check() {
     skip "$name is exempt"
     not_exempt+="(?!(.*/)?$(sed 's/[^[:alnum:]]/\\&/g' <<< "$name")(\\.(expected|truth)\\.json)?$)"
   done
-  offline counted node ${preload:-} "$shared/tools/check-$1.mjs" "${@:2}" ${not_exempt:+--only "^$not_exempt"}
+  run_checker "$shared/tools/check-$1.mjs" "${@:2}" ${not_exempt:+--only "^$not_exempt"}
 }
 
+# run_checker SCRIPT ARGUMENT..: runs a script that checks cases, and counts its results. `warm` sets `preload`.
+run_checker() { offline counted node ${preload:-} "$@"; }
+
+# warm COMMAND..: makes the checker reuse one loaded kafka-dissect instead of starting a process for each case; see warm-cli.mjs.
 warm() { preload=--import=./.ci/warm-cli.mjs "$@"; }

@@ -7,6 +7,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import '../dist/test/helpers/compiler-flags.js';
 
 const TIMEOUT_MS = 60_000;
 const { spawn, spawnSync } = childProcess;

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 
-// AVA loads this into each test process. Most tests run the program in that process, which ends too soon to gain from V8's eager
-// optimization. src/cli/v8-flags.ts explains the flags, which differ between the versions of Node.
+// AVA loads this into each test process, and .ci/warm-cli.mjs into each checker. These run the program in their own process, which ends too
+// soon to gain from V8's eager optimization. src/cli/v8-flags.ts explains the flags, which differ between the versions of Node.
 const FLAGS_OF_NODE_20 = [
   '--max-inlined-bytecode-size-cumulative=400',
   '--max-inlined-bytecode-size=200',
