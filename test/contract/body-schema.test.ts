@@ -13,7 +13,8 @@ import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { arbitraryStruct, planOf } from '../helpers/messages.ts';
 import { fc } from '../helpers/seeded.ts';
 
-const ajv = new Ajv2020({ formats: { 'date-time': true } }).addSchema(recordSchema(), 'records');
+// Optimizing the generated code takes longer than the validation.
+const ajv = new Ajv2020({ formats: { 'date-time': true }, code: { optimize: false } }).addSchema(recordSchema(), 'records');
 const schemas = new Schemas();
 schemas.add(messages);
 

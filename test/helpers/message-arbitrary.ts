@@ -3,6 +3,8 @@ import { hasVersion } from '../../src/protocol/schema/versions.ts';
 import { fc } from './seeded.ts';
 
 const MAX_ELEMENTS = 3;
+/** Shared by all string fields, because fast-check takes milliseconds to build a generator of graphemes. */
+const text = fc.string({ unit: 'grapheme', maxLength: 20 });
 
 /** Generates random bodies of a message version, in the JSON form of Kafka's converters. `records` fields contain random bytes. */
 export function arbitraryBody(definition: MessageDefinition, version: number): fc.Arbitrary<unknown> {
@@ -47,7 +49,7 @@ function primitive(type: string): fc.Arbitrary<unknown> {
     case 'uuid':
       return bytes(16, 16).map((content) => content.toString('base64url'));
     case 'string':
-      return fc.string({ unit: 'grapheme', maxLength: 20 });
+      return text;
     case 'bytes':
     case 'records':
       return bytes(0, 40).map((content) => content.toString('base64'));

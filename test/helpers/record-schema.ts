@@ -3,8 +3,14 @@ import { recordSchema } from '../../src/contract/json-schema/record-schema.ts';
 
 /** Validates the `date-time` format with Date.parse, because the schema allows years of six digits. */
 const isDateTime = (text: string) => !Number.isNaN(Date.parse(text));
-// With `strictTypes`, ajv rejects a schema for which it would otherwise only log warnings to the schema's users.
-export const validate = new Ajv2020({ strictTypes: true, formats: { 'date-time': isDateTime } }).compile(recordSchema());
+const ajv = new Ajv2020({
+  // Rejects a schema for which ajv would otherwise only log warnings to the schema's users.
+  strictTypes: true,
+  formats: { 'date-time': isDateTime },
+  // Optimizing the generated code takes seconds for a schema of this size, and changes no result.
+  code: { optimize: false },
+});
+export const validate = ajv.compile(recordSchema());
 
 /** Returns the validation errors of the first NDJSON line that does not match the schema, or null if all lines match. */
 export function firstMistake(ndjson: string): string | null {

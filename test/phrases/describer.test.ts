@@ -129,8 +129,8 @@ for (const [elements, errorCode] of [
       const [plain, redacted] = [await runCli([...words, file]), await runCli([...words, '--redact', file])];
       t.like([plain, redacted], [{ code: 0 }, { code: 0 }], plain.stderr);
       t.regex(plain.stdout, /DeleteShareGroupOffsets.*PRIVATE/);
-      t.is(plain.stdout.match(/.*(undefined|NaN|\[object|→ (ok)? ).*/g), null);
-      t.is(redacted.stdout.match(/.*(PRIVATE|10\.0\.0\.|\bapp\b).*/g), null);
+      t.is(plain.stdout.match(/^.*(undefined|NaN|\[object|→ (ok)? ).*/gm), null);
+      t.is(redacted.stdout.match(/^.*(PRIVATE|10\.0\.0\.|\bapp\b).*/gm), null);
     }
   });
 }

@@ -49,7 +49,7 @@ export class StreamBytes {
     const until = Math.min(this.length, Math.max(0, ...acks, ...endOf(own.filter((segment) => hasData(segment) || isFin(segment)))));
     const untilReset = Math.min(this.length, Math.max(until, ...endOf(own.filter(isRst))));
     const held = this.held(segments);
-    const missing = (from: number, to: number) => held.subarray(from, to).filter((byte) => byte === 0).length;
+    const missing = (from: number, to: number) => countZeros(held.subarray(from, to));
     const [latest, earliest] = this.#begins(own, others, acks);
     return [missing(latest, until), missing(earliest, untilReset)];
   }
@@ -104,4 +104,10 @@ function receiver({ ipVersion, destination0, destination1, destination2, destina
 /** Of a segment's payload in its stream. */
 function offsetOf(segment: Segment, isn: number): number {
   return ((segment.seq - isn) | 0) - ((segment.flags & TcpFlag.syn) !== 0 ? 0 : 1);
+}
+
+function countZeros(bytes: Uint8Array): number {
+  let count = 0;
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] === 0) count++;
+  return count;
 }
