@@ -7,7 +7,7 @@ import { nodeDetails, serverErrors } from '../analysis/read/details/nodes.ts';
 import { partitionDetails } from '../analysis/read/details/partitions.ts';
 import { recordDetails } from '../analysis/read/details/records.ts';
 import { replicaDetails } from '../analysis/read/details/replicas.ts';
-import { requestDetails } from '../analysis/read/details/requests.ts';
+import { requestCounts, requestDetails } from '../analysis/read/details/requests.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
@@ -72,7 +72,8 @@ export function describeAnswer(
   const details = new Details(cluster);
   const hasReplicas = choice.asksFor(TOPIC) || choice.asksFor(BROKER);
   const readers = [
-    requestDetails,
+    // Pages and the search for a subject need the details. Otherwise it is enough to know which clients and servers had requests.
+    isForPages || choice.filter !== null ? requestDetails : requestCounts,
     nodeDetails,
     ...(hasReplicas ? [replicaDetails] : []),
     ...(isForPages && choice.asksFor(BROKER) ? [serverErrors] : []),

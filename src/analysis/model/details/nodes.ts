@@ -12,6 +12,8 @@ export interface Advertised {
 }
 
 export interface AdvertisedListener extends Advertised {
+  /** The latest rack that any response gave. */
+  rack?: string | null | undefined;
   /** A server that advertised it. */
   readonly server: Server;
   /** The latest response that listed it by the end of the time window. */
@@ -50,6 +52,7 @@ export class NodeDetails extends PerClusterStore {
       server,
       listedAt: null,
     }));
-    Object.assign(listener, { rack: rack ?? listener.rack, listedAt: at ?? listener.listedAt });
+    listener.rack = rack ?? listener.rack;
+    listener.listedAt = at ?? listener.listedAt;
   }
 }

@@ -66,8 +66,8 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
     const profile = cluster.profiles.of(client);
     if (profile) yield profileRow(cluster, profile, packets);
   }
-  const isOwnTraffic = trafficTest(facts, subjects);
-  for (const row of new TrafficQuery(scope).rows()) if (isAll || isOwnTraffic(row)) yield row;
+  const isOwnTraffic = isAll ? () => true : trafficTest(facts, subjects);
+  for (const row of new TrafficQuery(scope).rows()) if (isOwnTraffic(row)) yield row;
   yield* facts.brokers.rows(subjects.brokers);
   if (!isAll) yield* replicaRows(facts, subjects);
 }

@@ -1,12 +1,36 @@
 import type { Origin } from '../../../origin/origin.ts';
 import type { Details } from '../../model/details/details.ts';
-import { ConnectionLog } from '../../model/details/request-log.ts';
+import { type ApiUsage, ConnectionLog, type RequestLog } from '../../model/details/request-log.ts';
 import { SIZE_PREFIX_BYTES } from '../../model/requests.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { GROUP_KEY } from '../errors.ts';
 import type { ReadExchange, Reader } from '../reader.ts';
 import type { Session } from '../session.ts';
+
+/** A cheaper replacement for {@link requestDetails}: counts the requests by client, server and API, and records nothing else. */
+export function requestCounts({ requests }: Details, _choice: SubjectChoice, scope: Scope): Reader {
+  const usagesBySession = new WeakMap<Session, (ApiUsage | undefined)[]>();
+  return {
+    call({ apiKey, clientId, first }, session, { clients }) {
+      const origin = session.origin(clients, clientId, apiKey, first, first);
+      if (!scope.overlaps(first)) return;
+      let usages = usagesBySession.get(session);
+      if (usages === undefined) {
+        usages = [];
+        usagesBySession.set(session, usages);
+      }
+      cachedUsage(origin, usages, requests).requests++;
+    },
+  };
+}
+
+/** `byApiKey` caches the usages of one connection, which saves a lookup in `requests`. */
+function cachedUsage(origin: Origin, byApiKey: (ApiUsage | undefined)[], requests: RequestLog): ApiUsage {
+  let usage = byApiKey[origin.apiKey];
+  if (usage?.origin.client !== origin.client || usage.isDropped) usage = byApiKey[origin.apiKey] = requests.usageOf(origin);
+  return usage;
+}
 
 /** Counts the requests of each client, and notes what came before each error and each close. */
 export function requestDetails({ requests, topics, coordinators }: Details, choice: SubjectChoice, scope: Scope): Reader {
@@ -31,8 +55,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
       if ((choice.isClient && !choice.hasClient(origin.client)) || !scope.overlaps(first)) return;
       current = logs.get(session) ?? new ConnectionLog();
       if (current.requests === 0) logs.set(session, current);
-      let usage = current.usages[apiKey];
-      if (usage?.origin.client !== origin.client || usage.isDropped) usage = current.usages[apiKey] = requests.usageOf(origin);
+      const usage = cachedUsage(origin, current.usages, requests);
       usage.add(call);
       current.sent(call, usage, call.requestBytes - SIZE_PREFIX_BYTES);
     },
