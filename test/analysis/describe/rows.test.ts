@@ -1,13 +1,12 @@
 import test from 'ava';
 import { describe } from '../../../src/index.ts';
-import { heartbeat } from '../group-lab.ts';
-import { captureOf } from '../lab.ts';
+import { captureOf, metadata } from '../lab.ts';
 
 // Both clients share a connection, as they do behind some proxies.
 const capture = captureOf({
   script: [
-    { ...heartbeat(0), clientId: 'early' },
-    { ...heartbeat(10), clientId: 'late' },
+    { ...metadata(0, []), clientId: 'early' },
+    { ...metadata(10, []), clientId: 'late' },
   ],
 });
 
