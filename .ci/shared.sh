@@ -36,7 +36,7 @@ step_shared-terminal() {
 step_shared-todo() { warm shared_check captures --dir "$shared/todo"; }
 step_shared-pending() {
   local pending=$shared/pending
-  # Its cases on a terminal still start processes, so it gains from quick_start too.
+  # `warm` can't run the oracle's cases that need a terminal, so `quick_start` speeds those up.
   quick_start warm run_checker "$pending/oracle/check.mjs"
   quick_start run_checker "$pending/review/check.mjs"
   quick_start run_checker "$pending/pages/check.mjs"

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 
-// AVA loads this into each test process, and .ci/warm-cli.mjs into each checker. These run the program in their own process, which ends too
+// AVA loads this into each test process, and .ci/warm-cli.mjs into each checker. Both run the program in-process, and end too
 // soon to gain from V8's eager optimization. src/cli/v8-flags.ts explains the flags, which differ between the versions of Node.
 const FLAGS_OF_NODE_20 = [
   '--max-inlined-bytecode-size-cumulative=400',

@@ -1,3 +1,4 @@
+import { interned } from '../../../base/collections.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import type { Details } from '../../model/details/details.ts';
 import { type ApiUsage, ConnectionLog, type RequestLog } from '../../model/details/request-log.ts';
@@ -15,17 +16,13 @@ export function requestCounts({ requests }: Details, _choice: SubjectChoice, sco
     call({ apiKey, clientId, first }, session, { clients }) {
       const origin = session.origin(clients, clientId, apiKey, first, first);
       if (!scope.overlaps(first)) return;
-      let usages = usagesBySession.get(session);
-      if (usages === undefined) {
-        usages = [];
-        usagesBySession.set(session, usages);
-      }
+      const usages = interned(usagesBySession, session, () => []);
       cachedUsage(origin, usages, requests).requests++;
     },
   };
 }
 
-/** `byApiKey` caches the usages of one connection, which saves a lookup in `requests`. */
+/** The counters for a request's client, server and API. `byApiKey` caches them for one connection, to save a lookup in `requests`. */
 function cachedUsage(origin: Origin, byApiKey: (ApiUsage | undefined)[], requests: RequestLog): ApiUsage {
   let usage = byApiKey[origin.apiKey];
   if (usage?.origin.client !== origin.client || usage.isDropped) usage = byApiKey[origin.apiKey] = requests.usageOf(origin);
