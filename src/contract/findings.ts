@@ -94,3 +94,8 @@ export const findingCodes = [
 
 /** The kind of a finding. */
 export type FindingCode = (typeof findingCodes)[number];
+
+/** Whether a finding is a security risk, which explains no incident. Tables and the report list these last, under their own mark. */
+export function isSecurityRisk({ code, severity }: { readonly code: FindingCode; readonly severity: FindingSeverity }): boolean {
+  return code === 'secrets-readable' && severity === 'problem';
+}

@@ -28,12 +28,14 @@ export async function summary(captures: GivenCapture | readonly GivenCapture[], 
 export function summaryAnswer(
   captures: readonly string[],
   { filter: options, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,
+  foldsFindings = false,
 ): Answer<SummaryRow> {
   const scope = new Scope(Filter.of(options));
   const pass = analysisPass(scope, allReaders, allCountReaders);
   return {
     ...pass,
     hiddenProblems: () => hiddenProblems(scope),
-    rows: (record) => summaryRows(pass.observer.finish(record), record, { packets: new PacketNames(captures), showSecrets, scope }),
+    rows: (record) =>
+      summaryRows(pass.observer.finish(record), record, { packets: new PacketNames(captures), showSecrets, scope, foldsFindings }),
   };
 }

@@ -11,11 +11,15 @@ export interface Wording {
 /**
  * The only place where a finding becomes text. The terminal, NDJSON, the page and `--redact` all show the result, and no code parses it.
  */
-export function render({ finding, cause }: Linked): Wording {
-  const { title, text, probableCause, isProbableCauseDeeper, doubt, harm } = finding;
+export function render(linked: Linked): Wording {
+  return { title: capitalized(linked.finding.title), text: joined(' ', ...sentencesOf(linked).map(sentence)) };
+}
+
+/** The sentences of a finding's text, without capital letters and full stops. */
+export function sentencesOf({ finding, cause }: Linked): Message[] {
+  const { text, probableCause, isProbableCauseDeeper, doubt, harm } = finding;
   const guess = (cause === null || isProbableCauseDeeper) && probableCause && message`probably ${probableCause}`;
-  const sentences = [...text, guess, !harm && cause === null && doubt].map((words) => words && sentence(words));
-  return { title: capitalized(title), text: joined(' ', ...sentences) };
+  return [...text, guess, !harm && cause === null && doubt].flatMap((words) => (words ? [words] : []));
 }
 
 export function sentence(words: Message): Message {

@@ -54,8 +54,8 @@ export function resource(typeName: string, name: string): Message {
 }
 
 /** `host 10.0.0.9`, `hosts 10.0.0.8 and 10.0.0.9` */
-export function hosts(all: readonly string[]): Message {
-  return message`${plural(all.length, 'host')} ${listed(all.map(host))}`;
+export function hosts(all: readonly string[], most = MAX_LISTED): Message {
+  return message`${plural(all.length, 'host')} ${listed(all.map(host), most)}`;
 }
 
 /** For titles: `host 10.0.0.9`, `3 hosts` */
@@ -80,16 +80,16 @@ export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>)
 }
 
 /** `client "a"`, `clients "a" and "b"`; `client "a" on 3 hosts`. */
-export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
+export function clients(all: readonly Pick<Client, 'id' | 'host'>[], most = MAX_LISTED): Message {
   const byId = [...indexed(all, ({ id }) => id).values()];
   const names = byId.map((same) => {
     const addresses = unique(same, (each) => each.host).map(host);
     const { id } = same[0];
-    const where = addresses.length > 2 ? message`${addresses.length} hosts` : listed(addresses);
+    const where = addresses.length >= most ? message`${addresses.length} hosts` : listed(addresses, most);
     if (!id) return message`(no id) on ${where}`;
     return DEFAULT_ID.test(id) || (addresses.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
   });
-  return message`${plural(byId.length, 'client')} ${listed(names)}`;
+  return message`${plural(byId.length, 'client')} ${listed(names, most)}`;
 }
 
 /** For titles that have no room for a second name: `client "a"`, `3 clients`. */
@@ -157,9 +157,12 @@ export function broker({ nodeId, servers }: Broker): Message {
 }
 
 /** `broker 1`, `brokers 1 and 2` */
-export function brokers(all: readonly Broker[]): Message {
+export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
   const each = [...new Set(all)].sort((one, other) => (one.nodeId ?? Number.MAX_VALUE) - (other.nodeId ?? Number.MAX_VALUE));
-  return message`${plural(each.length, 'broker')} ${listed(each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])))}`;
+  return message`${plural(each.length, 'broker')} ${listed(
+    each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])),
+    most,
+  )}`;
 }
 
 /**
@@ -208,10 +211,10 @@ export function atLeast(amounts: readonly number[], phrase: (amount: number) => 
 }
 
 /** `a, b, c and 7 more`, without duplicates. */
-export function listed(items: readonly Message[]): Message {
+export function listed(items: readonly Message[], most = MAX_LISTED): Message {
   if (items.length === 1) return items[0] as Message;
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
-  const shown = all.length > MAX_LISTED + 1 ? [...all.slice(0, MAX_LISTED), message`${all.length - MAX_LISTED} more`] : all;
+  const shown = all.length > most + 1 ? [...all.slice(0, most), message`${all.length - most} more`] : all;
   return shown.flatMap((item, index) => [index === 0 ? '' : index === shown.length - 1 ? ' and ' : ', ', ...item]);
 }
 

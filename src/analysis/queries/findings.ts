@@ -1,9 +1,11 @@
 import { argumentsOf, withCommand, withSuggestedPage } from '../../base/text/filter-words.ts';
+import { isSecurityRisk } from '../../contract/findings.ts';
 import { messageText, withMessages } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { PacketNames } from '../../origin/instants.ts';
 import { withCluster } from '../findings/clusters.ts';
+import { fold, isFolded } from '../findings/fold.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
@@ -39,31 +41,43 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
   const all = linkedFindings(scope.cluster);
   const ids = new Map(all.map((linked, index) => [linked, `f${index + 1}`]));
   const chosen = chosenFindings(all, scope);
-  return all
-    .filter((linked) => chosen.has(linked))
-    .map((linked) => {
-      const { rule, finding, cause } = linked;
-      const { count, first, last, harm } = finding;
-      const wording = render(linked);
-      const command = suggestion(finding, scope);
-      const row: FindingRow = {
-        type: 'finding',
-        code: rule.code,
-        severity: harm && cause === null ? 'problem' : 'notice',
-        text: messageText(wording.text),
-        title: messageText(wording.title),
-        count,
-        firstTime: first && isoTime(first),
-        lastTime: last && isoTime(last),
-        ...(first !== null && 'number' in first ? packets.ref(first) : { packet: null }),
-        ...optionalMembers(finding),
-        see: command === null ? [] : argumentsOf(command),
-        id: ids.get(linked) as string,
-        causedBy: cause && (ids.get(cause) as string),
-      };
-      withSuggestedPage(row, suggestedPage(finding, scope));
-      return { linked, wording, row: withCommand(withMessages(row, { ...wording }), command) };
-    });
+  return all.filter((linked) => chosen.has(linked)).map((linked) => foundOf(linked, (each) => ids.get(each) as string, scope, packets));
+}
+
+/** Findings as people read them: equal ones are folded into one, which has the id of the first, and security risks come last. */
+export function foldedFindings(all: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
+  const ids = new Map(all.map(({ linked, row }) => [linked, row.id]));
+  const folds = fold([...ids.keys()]);
+  for (const each of folds) ids.set(each, ids.get(each.members[0]));
+  return folds
+    .map((each) => foundOf(each, (linked) => ids.get(linked) as string, scope, packets))
+    .sort((one, other) => Number(isSecurityRisk(one.row)) - Number(isSecurityRisk(other.row)));
+}
+
+function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
+  const { rule, finding, cause } = linked;
+  const { count, first, last, harm } = finding;
+  const wording = render(linked);
+  const command = suggestion(finding, scope);
+  const row: FindingRow = {
+    type: 'finding',
+    code: rule.code,
+    severity: harm && cause === null ? 'problem' : 'notice',
+    text: messageText(wording.text),
+    title: messageText(wording.title),
+    count,
+    firstTime: first && isoTime(first),
+    lastTime: last && isoTime(last),
+    ...(first !== null && 'number' in first ? packets.ref(first) : { packet: null }),
+    ...optionalMembers(finding),
+    see: command === null ? [] : argumentsOf(command),
+    id: idOf(linked),
+    causedBy: cause && idOf(cause),
+  };
+  // What folded findings have in common, such as their client, may be named only in their text.
+  const title = isFolded(linked) ? [...finding.title, ...wording.text] : finding.title;
+  withSuggestedPage(row, suggestedPage({ ...finding, title }, scope));
+  return { linked, wording, row: withCommand(withMessages(row, { ...wording }), command) };
 }
 
 function optionalMembers({ client, server, clusterId, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
@@ -80,6 +94,7 @@ function optionalMembers({ client, server, clusterId, clientId, principal, resou
   return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
 }
 
-export function findingRows(scope: Scope, packets: PacketNames): FindingRow[] {
-  return findingsIn(scope, packets).map(({ row }) => row);
+export function findingRows(scope: Scope, packets: PacketNames, foldsFindings = false): FindingRow[] {
+  const all = findingsIn(scope, packets);
+  return (foldsFindings ? foldedFindings(all, scope, packets) : all).map(({ row }) => row);
 }

@@ -6,5 +6,5 @@ import { findingRows } from './findings.ts';
 /** The findings, including config changes, sorted by their start: the newest first. */
 export function newestFindingRows(scope: Scope): FindingRow[] {
   const timeOf = ({ firstTime }: FindingRow) => Date.parse(firstTime ?? '') || 0;
-  return findingRows(scope, new PacketNames(['-'])).sort((one, other) => timeOf(other) - timeOf(one));
+  return findingRows(scope, new PacketNames(['-']), true).sort((one, other) => timeOf(other) - timeOf(one));
 }

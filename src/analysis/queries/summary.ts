@@ -33,13 +33,18 @@ import { profileRows } from './profiles/profiles.ts';
 import { rebalanceRows } from './rebalances.ts';
 import { TrafficQuery } from './traffic.ts';
 
+interface SummaryOptions extends ConfigOptions {
+  /** Equal findings become one row. This is for tables only, since the output contract has a row for each. */
+  readonly foldsFindings?: boolean;
+}
+
 /** The rows of `summary`: each type together, in the order of the output contract. */
-export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: ConfigOptions): Generator<SummaryRow> {
+export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: SummaryOptions): Generator<SummaryRow> {
   const { packets, scope } = options;
   const traffic = new TrafficQuery(scope);
   const capture = captureRow(cluster, record, traffic);
   yield capture;
-  yield* findingRows(scope, packets);
+  yield* findingRows(scope, packets, options.foldsFindings);
   yield* apiRows(scope.filteredCounts.requests);
   yield* clientRows(scope.filteredCounts.requests, capture.seconds, packets);
   yield* refusalRows(scope, packets);

@@ -1,5 +1,6 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
+import { isSecurityRisk } from '../../../contract/findings.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -14,7 +15,7 @@ import { recordsMessage } from '../../findings/wording/records.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { dataPathApis, reportedErrors } from '../../inference/requests/triage.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import type { Found } from '../findings.ts';
+import { type Found, foldedFindings } from '../findings.ts';
 import { failedAttempts, tlsAlerts } from './attempt-events.ts';
 import { closeEvents } from './close-events.ts';
 import { type Event, eventSection } from './events.ts';
@@ -55,23 +56,23 @@ export function findingsAbout({ findings: all }: PageFacts, subjects: Subjects |
 export function findingSection(facts: PageFacts, subjects: Subjects | null, used?: Subjects): Section {
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
-  const found = findingsAbout(facts, subjects, used).filter(isListed);
+  const found = foldedFindings(findingsAbout(facts, subjects, used), facts.scope, facts.options.packets).filter(isListed);
   if (found.length === 0) return { title: 'Findings', absent: 'known faults', note: plain('Other faults may show below.') };
   const timeOf = ({ linked: { finding } }: Found) =>
     finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
-  const isProblem = ({ row }: Found) => row.severity === 'problem';
+  const isProblem = ({ row }: Found) => row.severity === 'problem' && !isSecurityRisk(row);
   return table(
     facts,
     'Findings',
     found,
     [
-      { heading: '', of: (each) => plain(each.row.causedBy ? '└' : isProblem(each) ? '✖' : '•') },
+      { heading: '', of: (each) => plain(each.row.causedBy ? '└' : isProblem(each) ? '✖' : isSecurityRisk(each.row) ? '!' : '•') },
       { heading: '', of: (each) => say.joined(' ', each.wording.title, timeOf(each)) },
     ],
     {
       note: facts.scope.filter ? plain('each is judged on the whole capture') : plain('with the times at which the capture shows them'),
       prose: true,
-      weightOf: (each) => Number(isProblem(each)),
+      weightOf: ({ row }) => Number(row.severity === 'problem'),
       toneOf: (each) => (isProblem(each) ? 'bad' : undefined),
     },
   );

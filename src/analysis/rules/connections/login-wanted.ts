@@ -16,7 +16,7 @@ export const loginWanted: Rule = {
     closedFor(cluster, 'login-missing', ([{ origin }]) => {
       const usesSasl = saslServers(cluster).has(origin.server);
       return {
-        occasion: message`that had not authenticated`,
+        occasion: message`that had not authenticated with SASL`,
         cause: [message`the client had not authenticated`, usesSasl && message`the listener requires a SASL login`],
         probableCause: !usesSasl && message`the listener requires a SASL login`,
       };

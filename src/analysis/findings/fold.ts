@@ -1,0 +1,196 @@
+import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
+import { type Message, message, messageText, type Term, type TypedValue } from '../../contract/message.ts';
+import type { Instant } from '../../contract/time.ts';
+import { elapsed } from '../../origin/instants.ts';
+import { RECOVERY_MILLIS } from '../../origin/timings.ts';
+import { interval } from '../inference/intervals.ts';
+import type { Evidence } from './evidence.ts';
+import type { Linked } from './link.ts';
+import { sentencesOf } from './render.ts';
+import type { About, Finding } from './rule.ts';
+import * as say from './say.ts';
+
+// For people, equal findings about several brokers or clients are folded into one. Findings are equal if they have the same code and cause,
+// and their titles differ only in brokers, clients and quantities. Quantities are never added up: the folded finding has the words of its
+// first member, followed by what the others say.
+
+/** Members after the first that are quoted. The others are only named. */
+const MAX_QUOTED = 2;
+/** The most brokers, and the most clients, that the text names for the members that aren't quoted. */
+const MAX_NAMED = 30;
+
+/** The kinds of values that name a broker or a client, with their nouns. */
+const partyNouns = new Map<string, string>([
+  ['broker', 'broker'],
+  ['endpoint', 'server'],
+  ['client', 'client'],
+  ['host', 'host'],
+]);
+
+export interface Fold extends Linked {
+  /** The findings that it stands for, in the order of their harm. */
+  readonly members: NonEmpty<Linked>;
+}
+
+/** Whether a finding stands for several. */
+export function isFolded(linked: Linked | Fold): boolean {
+  return 'members' in linked && linked.members.length > 1;
+}
+
+/** Folds equal findings, and then the symptoms of each fold. `all` is in the order of `link`, and has the cause of each symptom. */
+export function fold(all: readonly Linked[]): Fold[] {
+  const byCause = indexed(all, ({ cause }) => cause);
+  const foldsBelow = (cause: Fold | null): Fold[] => {
+    const siblings = (cause?.members ?? [null]).flatMap((member) => byCause.get(member) ?? []);
+    return equalFindings(siblings, cause !== null).flatMap((members) => {
+      const folded: Fold = { rule: members[0].rule, finding: merged(members), cause, symptoms: [], members };
+      const symptoms = foldsBelow(folded);
+      folded.symptoms.push(...symptoms.filter((each) => each.cause === folded));
+      return [folded, ...symptoms];
+    });
+  };
+  return foldsBelow(null);
+}
+
+/** Groups findings and keeps their order. Without a common cause, only findings of the same time can be one incident. */
+function equalFindings(siblings: readonly Linked[], hasCause: boolean): NonEmpty<Linked>[] {
+  const alike = grouped(siblings, ({ rule, finding }) => [rule.code, finding.clusterId, hasCause || !finding.harm, shapeOf(finding.title)]);
+  const groupOf = new Map<Linked, object>();
+  for (const same of alike) {
+    let group = { parties: new Set<string>(), end: Number.NEGATIVE_INFINITY };
+    for (const linked of same.toSorted((one, other) => periodOf(one)[0] - periodOf(other)[0] || 0)) {
+      const [[start, end], parties] = [periodOf(linked), messageText(partiesIn(linked.finding.title))];
+      if (!hasCause && start > group.end) group = { parties: new Set(), end };
+      // Two findings about one broker or client differ in something else, such as a partition.
+      if (group.parties.has(parties)) continue;
+      group.parties.add(parties);
+      group.end = Math.max(group.end, end);
+      groupOf.set(linked, group);
+    }
+  }
+  return [...indexed(siblings, (linked) => groupOf.get(linked) ?? linked).values()];
+}
+
+function periodOf({ finding: { first, last } }: Linked) {
+  return interval(first, last, 0, RECOVERY_MILLIS);
+}
+
+function isParty(part: Message[number]): part is TypedValue | Term {
+  return typeof part !== 'string' && partyNouns.has(part.kind);
+}
+
+function partiesIn(words: Message): (TypedValue | Term)[] {
+  return words.filter(isParty);
+}
+
+/** A key that is the same for sentences that differ only in brokers, clients and quantities, and in the grammar that follows from these. */
+function shapeOf(words: Message): string {
+  const values = words.filter((part) => typeof part !== 'string' && !isParty(part));
+  const frame = words
+    .map((part) => (typeof part === 'string' ? part : isParty(part) ? '@' : '$'))
+    .join('')
+    .replace(/(up to |at least )?\d[\d,.]*( (ms|s|min|h|hours?|days?|bytes|[kKMG]i?B)\b)?|\b(once|twice)\b/g, '#')
+    .replace(/@((, | and | on | at )(@|# more))+/g, '@')
+    .replace(/# times\b/g, '#')
+    .replace(/\bwere\b/g, 'was')
+    .replace(/s\b/g, '');
+  return `${frame} ${messageText(values)}`;
+}
+
+function merged(members: NonEmpty<Linked>): Finding {
+  const [leading, ...others] = members;
+  if (others.length === 0) return leading.finding;
+  const findings = members.map(({ finding }) => finding);
+  const { title, evidence } = leading.finding;
+  return {
+    ...leading.finding,
+    title: message`${title}; similar for ${otherParties(title, others)}`,
+    text: mergedText(members),
+    probableCause: null,
+    doubt: null,
+    about: mergedAbout(findings),
+    count: sumOf(findings, ({ count }) => count),
+    first: earliest(findings.map(({ first }) => first)),
+    last: findings.map(({ last }) => last).reduce((one, other) => (elapsed(one, other) > 0 ? other : one)),
+    proof: findings.every(({ proof }) => proof) ? earliest(findings.map(({ proof = null }) => proof)) : null,
+    evidence: evidence && mergedEvidence([evidence, ...others.flatMap(({ finding }) => finding.evidence ?? [])]),
+  };
+}
+
+function earliest<Time extends Instant>(times: readonly (Time | null)[]): Time | null {
+  return times.reduce((one, other) => (one === null || elapsed(one, other) < 0 ? other : one));
+}
+
+/** `brokers 1 and 2`: the first name in each of the other titles that `title` lacks. */
+function otherParties(title: Message, others: readonly Linked[]): Message {
+  const named = new Set(partiesIn(title).map(nameOf));
+  const parties = others.flatMap(({ finding }) => {
+    const own = partiesIn(finding.title);
+    return own.find((party) => !named.has(nameOf(party))) ?? own.slice(0, 1);
+  });
+  const phrases = Array.from(
+    indexed(parties, ({ kind }) => kind),
+    ([kind, same]) => {
+      const names = same.toSorted((one, other) => nameOf(one).localeCompare(nameOf(other), 'en', { numeric: true }));
+      return message`${say.plural(unique(same, nameOf).length, partyNouns.get(kind) ?? kind)} ${say.listed(names.map((name) => [name]))}`;
+    },
+  );
+  return say.joined(', and ', ...phrases);
+}
+
+function nameOf(party: TypedValue | Term): string {
+  return messageText([party]);
+}
+
+/** The text of the first member. Of another member the title is enough, unless its text has a new fact, broker or client. */
+function mergedText([first, ...others]: NonEmpty<Linked>): Message[] {
+  const text = sentencesOf(first);
+  const factsIn = (sentences: readonly Message[]) => sentences.flatMap((words) => [shapeOf(words), ...partiesIn(words).map(nameOf)]);
+  // Counting a single member takes as much room as quoting it.
+  const quoted = others.length > MAX_QUOTED + 1 ? MAX_QUOTED : others.length;
+  for (const member of others.slice(0, quoted)) {
+    const { title, server } = member.finding;
+    const stated = new Set(factsIn([...text, title, server ? say.server(server) : []]));
+    const own = sentencesOf(member);
+    text.push(message`also, ${title}`, ...(factsIn(own).every((fact) => stated.has(fact)) ? [] : own));
+  }
+  const rest = others.slice(quoted).map(({ finding }) => finding);
+  if (rest.length === 0) return text;
+  const { brokers, clients, hosts } = mergedAbout(rest);
+  const parties = say.joined(
+    '; ',
+    clients.length > 0 ? say.clients(clients, MAX_NAMED) : hosts.length > 0 && say.hosts(hosts, MAX_NAMED),
+    brokers.length > 0 && say.brokers(brokers, MAX_NAMED),
+  );
+  const more = say.counted(rest.length, 'more similar finding');
+  return [...text, message`"summary --rows finding" lists ${more}${parties.length > 0 ? message`, about ${parties}` : ''}`];
+}
+
+function mergedAbout(findings: readonly Finding[]): Required<About> {
+  const all = <Item>(of: (about: About) => readonly Item[] | undefined) => [...new Set(findings.flatMap(({ about }) => of(about) ?? []))];
+  return {
+    brokers: all(({ brokers }) => brokers),
+    servers: all(({ servers }) => servers),
+    topics: all(({ topics }) => topics),
+    groups: all(({ groups }) => groups),
+    clients: all(({ clients }) => clients),
+    clientIds: all(({ clientIds }) => clientIds),
+    hosts: all(({ hosts }) => hosts),
+    resources: all(({ resources }) => resources),
+    errors: all(({ errors }) => errors),
+    configKeys: all(({ configKeys }) => configKeys),
+  };
+}
+
+/** The view of the first evidence, with a selection that includes all of them. */
+function mergedEvidence(all: NonEmpty<Evidence>): Evidence {
+  const common = <Value>(of: (evidence: Evidence) => Value) => (unique(all, of).length === 1 ? of(all[0]) : undefined);
+  return {
+    ...all[0],
+    clients: all.every(({ clients }) => clients?.length) ? all.flatMap(({ clients = [] }) => clients) : [],
+    host: common(({ host }) => host),
+    server: common(({ server }) => server),
+    resource: common(({ resource }) => resource),
+    since: earliest(all.map(({ since = null }) => since)),
+  };
+}
