@@ -3,6 +3,7 @@ import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { commits } from '../analysis/read/commits.ts';
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
 import { trafficCountReaders } from '../analysis/read/filtered-counts.ts';
+import { groupDescriptions } from '../analysis/read/group-descriptions.ts';
 import { groupMembers } from '../analysis/read/groups.ts';
 import { partitionStates } from '../analysis/read/metadata.ts';
 import { metadataLog } from '../analysis/read/metadata-log.ts';
@@ -51,6 +52,7 @@ export function trafficAnswer(
     commits,
     shareDeliveries,
     groupMembers,
+    groupDescriptions,
     transactions,
   ],
 ): TrafficAnswer {

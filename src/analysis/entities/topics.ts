@@ -41,7 +41,7 @@ export class Topic {
 
   /**
    * The topic itself or, if the capture has only its id, a guess at the same topic by name: a consumer that fetches one topic by id and
-   * commits one by name means the same topic. Use it to relate facts, and never print it.
+   * commits or subscribes to one by name means the same topic. Use it to relate facts, and never print it.
    */
   get likely(): Topic {
     return likelyTopics(this.#cluster).get(this) ?? this;
@@ -201,9 +201,13 @@ const likelyTopics = derived((cluster) => {
   const unnamed = allFlows(cluster).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
   if (unnamed.length === 0) return likely;
   const commits = indexed(cluster.offsets.all(), ({ committer }) => committer?.client);
+  const members = indexed(cluster.groups.members(), ({ latest }) => latest.client);
   for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ origin }) => origin.client)) {
     const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(cluster, nameOrId, server));
-    const [topic, ...others] = committed.filter(({ id }) => id === null);
+    const subscribed = (members.get(client) ?? []).flatMap(
+      (member) => cluster.groups.participants.of(member)?.topics?.map((name) => topicAt(cluster, name, member.latest.server)) ?? [],
+    );
+    const [topic, ...others] = [...new Set(committed.length > 0 ? committed : subscribed)].filter(({ id }) => id === null);
     if (topic !== undefined && others.length + otherFlows.length === 0) likely.set(flow.topic, topic);
   }
   return likely;

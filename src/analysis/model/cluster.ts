@@ -24,6 +24,7 @@ import { Connections } from './connections.ts';
 import { Errors } from './errors.ts';
 import { ExclusiveIds } from './exclusive-ids.ts';
 import { Fetchers } from './fetchers.ts';
+import { GroupDescriptions } from './group-descriptions.ts';
 import { GroupStarts } from './group-starts.ts';
 import { Groups } from './groups.ts';
 import { Logins } from './logins.ts';
@@ -75,6 +76,7 @@ export class Cluster {
   readonly shares = new Shares(this.limits, this.brokers);
   readonly sharePartitions = new SharePartitions(this.limits, this.brokers);
   readonly groups = new Groups(this.limits, this.brokers, this.topics);
+  readonly groupDescriptions = new GroupDescriptions(this.limits, this.brokers);
   readonly groupStarts = new GroupStarts(this.limits, this.brokers);
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
   readonly producers = new Producers(this.limits, this.brokers, this.topics, this.traffic.resolution);

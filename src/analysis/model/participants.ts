@@ -96,10 +96,19 @@ export class Participants extends PerClusterStore {
 
   #textOf({ groupId, generation, memberId, origin, topics = [], assignors = [], assignment = [], ...facts }: Participant): number {
     const own = this.#firstSubscribers.get(topics) === keyOf(groupId, generation, memberId) ? topics : [];
-    const names = sumOf([...own, ...assignors], ({ length }) => ENTRY_TEXT + length);
-    const assigned = sumOf(assignment, ({ topic, partitions }) => ENTRY_TEXT + topic.length + partitions.length);
-    return names + assigned + originText(origin) + textLength(facts.leaderId, facts.assignor, facts.reason, facts.pattern);
+    const lists = namesText([...own, ...assignors]) + assignmentText(assignment);
+    return lists + originText(origin) + textLength(facts.leaderId, facts.assignor, facts.reason, facts.pattern);
   }
+}
+
+/** The memory of a list of names, in characters. */
+export function namesText(names: readonly string[]): number {
+  return sumOf(names, ({ length }) => ENTRY_TEXT + length);
+}
+
+/** The memory of an assignment, in characters. */
+export function assignmentText(assignment: Assignment): number {
+  return sumOf(assignment, ({ topic, partitions }) => ENTRY_TEXT + topic.length + partitions.length);
 }
 
 export function countPartitions(assignment: Assignment): number {

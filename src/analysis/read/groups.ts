@@ -130,7 +130,7 @@ function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
 }
 
 /** Decodes an assignment. A member that the group leader left out gets zero bytes, which means no partitions. */
-function assignmentIn(bytes: Buffer): Assignment | undefined {
+export function assignmentIn(bytes: Buffer): Assignment | undefined {
   const topics = bytes.length === 0 ? [] : embedded('ConsumerProtocolAssignment', bytes)?.assignedPartitions;
   return topics?.map(({ topic, partitions }) => ({ topic, partitions: partitions.slice() }));
 }
@@ -145,6 +145,6 @@ function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' |
   return member;
 }
 
-function embedded<Name extends `ConsumerProtocol${'Subscription' | 'Assignment'}`>(name: Name, bytes: Buffer | undefined) {
+export function embedded<Name extends `ConsumerProtocol${'Subscription' | 'Assignment'}`>(name: Name, bytes: Buffer | undefined) {
   return bytes && viewOf<Name>(consumerProtocol.decode(name, bytes)?.data ?? null);
 }

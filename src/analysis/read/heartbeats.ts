@@ -136,18 +136,23 @@ function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, clust
   if (member !== null && isAccepted) groups.reported(member, statuses ?? []);
 }
 
-function subtopologyOf(sent: NonNullable<Bodies['StreamsGroupHeartbeatRequest']['topology']>['subtopologies'][number]): Subtopology {
+type SentSubtopology = NonNullable<Bodies['StreamsGroupHeartbeatRequest']['topology']>['subtopologies'][number];
+
+/** StreamsGroupDescribe has no patterns: it lists the topics that they match among the sources. */
+export function subtopologyOf(
+  sent: Omit<SentSubtopology, 'sourceTopicRegex' | 'copartitionGroups'> & { sourceTopicRegex?: string[] },
+): Subtopology {
   const repartitioned = sent.repartitionSourceTopics.map(({ name }) => name);
   return {
     id: sent.subtopologyId,
     sources: [...sent.sourceTopics, ...repartitioned],
-    patterns: [...sent.sourceTopicRegex],
+    patterns: sent.sourceTopicRegex ?? [],
     internalTopics: [...repartitioned, ...sent.stateChangelogTopics.map(({ name }) => name)],
   };
 }
 
 /** The partitions that tasks read; undefined if the capture doesn't show all their topics. */
-function partitionsOfTasks(
+export function partitionsOfTasks(
   { groups, topics }: Cluster,
   { server }: Origin,
   groupId: string,

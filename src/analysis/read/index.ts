@@ -16,6 +16,7 @@ import { lookups } from './dns.ts';
 import { errors } from './errors.ts';
 import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
+import { groupDescriptions } from './group-descriptions.ts';
 import { groupMembers } from './groups.ts';
 import { loginOutcomes } from './logins.ts';
 import { partitionStates } from './metadata.ts';
@@ -57,6 +58,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   shareDeliveries,
   sharePartitions,
   groupMembers,
+  groupDescriptions,
   transactions,
   exclusiveIds,
   profiles,

@@ -1,5 +1,5 @@
 import { indexed, interned } from '../../../base/collections.ts';
-import { assignedPartitions } from '../../entities/assignments.ts';
+import { assignedPartitions, topicsOfMember } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships, membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
@@ -36,8 +36,8 @@ export function ownerOf(cluster: Cluster, lag: CommittedOffset): Member | null {
 function assigneesOf(cluster: Cluster, group: Group): Map<Partition, Member> {
   const assignees = new Map<Partition, Member>();
   for (const member of [...membersOf(cluster, group)].sort((one, other) => one.generation - other.generation)) {
-    const participant = cluster.groups.participants.of(member);
-    for (const partition of participant ? assignedPartitions(cluster, participant) : []) assignees.set(partition, member);
+    const known = topicsOfMember(cluster, member);
+    for (const partition of known ? assignedPartitions(cluster, known) : []) assignees.set(partition, member);
   }
   return assignees;
 }

@@ -1,6 +1,7 @@
 import { indexed, maxOf } from '../../../base/collections.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { topicsOfMember } from '../../entities/assignments.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
 import { flowsOf } from '../../entities/topics.ts';
@@ -84,8 +85,8 @@ function isCutOff({ latest, end, hasLostCoordinator, disconnectedAt, sessionTime
 }
 
 /** The member that committed last, unless the capture shows that member's assignment (which, without an owner, lacks the partition). */
-function possibleOwner({ groups }: Cluster, { member }: CommittedOffset): Member | null {
-  return member !== null && groups.participants.of(member)?.assignment === undefined ? member : null;
+function possibleOwner(cluster: Cluster, { member }: CommittedOffset): Member | null {
+  return member !== null && topicsOfMember(cluster, member)?.assignment === undefined ? member : null;
 }
 
 function memberVisibleUntil(member: Member, end: number): number {

@@ -1,6 +1,6 @@
 import { interned, unique } from '../../../base/collections.ts';
 import type { Client, Origin } from '../../../origin/origin.ts';
-import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
+import { assignedPartitions, subscribedTopics, topicsOfMember } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
 import { committedOffsetsOf } from '../../entities/offsets.ts';
@@ -17,24 +17,29 @@ export const commitsWithoutJoining = derived((cluster) => {
 
 /**
  * The groups in which a consumer reads a topic, as a member or without joining. A Fetch names no group, so there are several if processes
- * with one client id on one host are in different groups.
+ * with one client id on one host are in different groups. A topic that the capture has only by its id may be any of those whose id it
+ * doesn't show.
  */
 export function groupsOfFlow(cluster: Cluster, { role, origin, topic, group }: Flow): Group[] {
   const named = role === 'consumer' ? groupsByReader(cluster).get(keyOf(origin.client, topic)) : undefined;
-  return [...new Set([...(group ? [group] : []), ...(named ?? [])])];
+  const known = [...new Set([...(group ? [group] : []), ...(named ?? [])])];
+  const mayBeNamed = known.length === 0 && role === 'consumer' && topic.isUnnamed;
+  return mayBeNamed ? [...(groupsByReader(cluster).get(keyOf(origin.client, null)) ?? [])] : known;
 }
 
-function keyOf(client: Client, topic: Topic): string {
-  return `${client.serial} ${topic.likely.serial}`;
+/** A `topic` of null stands for all topics whose id is unknown. */
+function keyOf(client: Client, topic: Topic | null): string {
+  return `${client.serial} ${topic?.likely.serial}`;
 }
 
 const groupsByReader = derived((cluster) => {
   const groups = new Map<string, Set<Group>>();
   const add = (client: Client, group: Group, topics: readonly Topic[]) => {
     for (const topic of topics) interned(groups, keyOf(client, topic), () => new Set()).add(group);
+    if (topics.some(({ id }) => id === null)) interned(groups, keyOf(client, null), () => new Set()).add(group);
   };
   for (const member of cluster.groups.members()) {
-    const known = cluster.groups.participants.of(member);
+    const known = topicsOfMember(cluster, member);
     if (known === undefined) continue;
     const assigned = unique(assignedPartitions(cluster, known), ({ topic }) => topic);
     add(member.latest.client, groupOfMember(cluster, member), subscribedTopics(cluster, known) ?? assigned);

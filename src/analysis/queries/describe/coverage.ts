@@ -43,7 +43,7 @@ export function pageHead(
       ...texts(false),
       ...guesses.map(
         (topic) =>
-          message`${say.topic(topic)} is probably ${say.topic(topic.likely)}: a client fetches only the one, and commits only the other`,
+          message`${say.topic(topic)} is probably ${say.topic(topic.likely)}: a consumer fetches only this id, and subscribes to or commits only this name`,
       ),
     ]),
   };

@@ -1,0 +1,59 @@
+import { sumOf } from '../../base/collections.ts';
+import { MAX_GROUP_MEMBERS } from '../../limits.ts';
+import type { Origin } from '../../origin/origin.ts';
+import type { Server } from '../../origin/server.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { textLength } from './bounded.ts';
+import { originText } from './clients.ts';
+import { type Assignment, assignmentText, namesText, type Subscribed } from './participants.ts';
+import { PerClusterStore } from './per-cluster.ts';
+
+/** A member without its names takes as much memory as this many characters. */
+const MEMBER_TEXT = 64;
+
+/** A member as its coordinator describes it. A classic group shows subscriptions and assignments only while it is stable. */
+export interface DescribedMember extends Subscribed {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly clientId: string;
+  /** The address from which the coordinator got its requests. Behind NAT, the capture may have another one. */
+  readonly host: string;
+  readonly assignment: Assignment | undefined;
+}
+
+/** What DescribeGroups, or one of its newer forms, returned for a group. It lists all members, also those outside the capture. */
+export interface GroupDescription {
+  readonly groupId: string;
+  /** Such as `Stable` or `Empty`. */
+  readonly state: string;
+  readonly members: readonly DescribedMember[];
+  /** The first exchange that described the group in this way. */
+  readonly origin: Origin;
+  /** The latest response that did. */
+  confirmed: PacketPosition;
+  /** Of the group's bytes in the response. */
+  readonly checksum: number;
+}
+
+/** The latest description of each group. */
+export class GroupDescriptions extends PerClusterStore {
+  readonly #latest = this.perCluster<string, GroupDescription>('descriptions of groups', MAX_GROUP_MEMBERS, textOf);
+
+  of(groupId: string, server: Server): GroupDescription | undefined {
+    return this.#latest.get(server, groupId);
+  }
+
+  all(): Iterable<GroupDescription> {
+    return this.#latest.values();
+  }
+
+  described(description: GroupDescription): void {
+    this.#latest.set(description.origin.server, description.groupId, description);
+  }
+}
+
+function textOf({ state, members, origin }: GroupDescription): number {
+  const memberText = ({ memberId, instanceId, clientId, host, pattern, topics = [], assignment = [] }: DescribedMember) =>
+    MEMBER_TEXT + textLength(memberId, instanceId, clientId, host, pattern) + namesText(topics) + assignmentText(assignment);
+  return state.length + originText(origin) + sumOf(members, memberText);
+}

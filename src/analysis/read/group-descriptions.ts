@@ -1,0 +1,99 @@
+import { crc32c } from '../../base/wire/crc32c.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
+import { type Bodies, entryOf } from '../../protocol/decode/views.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { DescribedMember } from '../model/group-descriptions.ts';
+import { assignmentIn, embedded } from './groups.ts';
+import { partitionsOfTasks, subtopologyOf } from './heartbeats.ts';
+import type { ReadExchange, Reader } from './reader.ts';
+
+type DescribeApi = 'DescribeGroups' | `${'Consumer' | 'Share' | 'Streams'}GroupDescribe`;
+type Described<Api extends DescribeApi> = Bodies[`${Api}Response`]['groups'][number];
+
+/** The members that coordinators list for admin tools and lag exporters. */
+export const groupDescriptions: Reader = {
+  DescribeGroups(exchange, cluster) {
+    for (const group of exchange.response?.groups ?? []) readGroup(exchange, cluster, group, () => classicMembers(group));
+  },
+  ConsumerGroupDescribe: readSubscribers,
+  ShareGroupDescribe: readSubscribers,
+  StreamsGroupDescribe(exchange, cluster) {
+    for (const group of exchange.response?.groups ?? [])
+      readGroup(exchange, cluster, group, () => streamsMembers(exchange, cluster, group));
+  },
+};
+
+function readSubscribers(exchange: ReadExchange<'ConsumerGroupDescribe' | 'ShareGroupDescribe'>, cluster: Cluster): void {
+  for (const group of exchange.response?.groups ?? []) readGroup(exchange, cluster, group, () => subscribers(group));
+}
+
+/** A lag exporter describes all groups every few seconds, so the members are read only if the group's bytes have changed. */
+function readGroup(
+  { origin, decoded }: ReadExchange<DescribeApi>,
+  { groupDescriptions: descriptions }: Cluster,
+  group: Described<DescribeApi>,
+  readMembers: () => DescribedMember[],
+): void {
+  if (group.errorCode !== 0 || decoded.response === null) return;
+  const { groupId } = group;
+  const checksum = checksumOf(decoded.response, entryOf(group));
+  const known = descriptions.of(groupId, origin.server);
+  if (known?.checksum === checksum) known.confirmed = origin.last;
+  else descriptions.described({ groupId, state: group.groupState, members: readMembers(), origin, confirmed: origin.last, checksum });
+}
+
+function checksumOf({ bytes, origin, tape }: Decoded, entry: number): number {
+  return crc32c(bytes, origin + (tape[entry + Word.start] as number), origin + (tape[entry + Word.end] as number));
+}
+
+/** Unless the group is stable, the coordinator sends no bytes for subscriptions and assignments (`GroupMetadataManager.describeGroups`). */
+function classicMembers({ groupState, protocolType, members }: Described<'DescribeGroups'>): DescribedMember[] {
+  const hasTopics = groupState === 'Stable' && protocolType === 'consumer';
+  return members.map((member) => ({
+    ...identityOf(member, member.groupInstanceId),
+    topics: hasTopics ? embedded('ConsumerProtocolSubscription', member.memberMetadata)?.topics : undefined,
+    assignment: hasTopics ? assignmentIn(member.memberAssignment) : undefined,
+  }));
+}
+
+function subscribers({ members }: Described<'ConsumerGroupDescribe' | 'ShareGroupDescribe'>): DescribedMember[] {
+  return members.map((member) => {
+    const { instanceId, subscribedTopicRegex: pattern } = 'instanceId' in member ? member : {};
+    const topics = member.subscribedTopicNames;
+    return {
+      ...identityOf(member, instanceId),
+      // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
+      topics: pattern && topics.length === 0 ? undefined : topics,
+      pattern: pattern || undefined,
+      assignment: member.assignment.topicPartitions.map(({ topicName, topicId, partitions }) => ({
+        topic: topicName || topicId,
+        partitions,
+      })),
+    };
+  });
+}
+
+/** All members of a Streams group read the sources of its topology. */
+function streamsMembers(
+  { origin }: ReadExchange<DescribeApi>,
+  cluster: Cluster,
+  group: Described<'StreamsGroupDescribe'>,
+): DescribedMember[] {
+  const { groupId } = group;
+  const { topologies } = cluster.groups;
+  const topology = group.topology?.subtopologies?.map(subtopologyOf);
+  // Only heartbeats have the patterns of a topology.
+  const hasPatterns = topologies.get(origin.server, groupId)?.some(({ patterns }) => patterns.length > 0);
+  if (topology && !hasPatterns) topologies.set(origin.server, groupId, topology);
+  const topics = topology?.flatMap(({ sources }) => sources);
+  return group.members.map((member) => ({
+    ...identityOf(member, member.instanceId),
+    topics,
+    assignment: partitionsOfTasks(cluster, origin, groupId, member.assignment.activeTasks),
+  }));
+}
+
+/** Kafka formats the host with `InetAddress.toString`, as in `/10.0.0.8`. */
+function identityOf({ memberId, clientId, clientHost }: Described<DescribeApi>['members'][number], instanceId: string | null = null) {
+  return { memberId, instanceId, clientId, host: clientHost.slice(clientHost.lastIndexOf('/') + 1) };
+}
