@@ -13,7 +13,7 @@ import { PerClusterStore } from './per-cluster.ts';
 export type Action =
   | { readonly kind: 'topic-created' | 'topic-deleted' | 'records-deleted' | 'unclean-election'; readonly topic: string }
   | { readonly kind: 'preferred-election' | 'reassigned' | 'reassignment-cancelled'; readonly topic: string }
-  | { readonly kind: 'partitions-added'; readonly topic: string; readonly count: number }
+  | { readonly kind: 'partitions-added'; readonly topic: string; readonly count: number; readonly countBefore?: number | null }
   | { readonly kind: 'group-deleted'; readonly group: string }
   | {
       readonly kind: 'offsets-set' | 'offsets-deleted';

@@ -1,6 +1,6 @@
 import { interned } from '../../base/collections.ts';
 import { millisBetween } from '../../contract/time.ts';
-import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_TOPIC_NAMES } from '../../limits.ts';
+import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../limits.ts';
 import { isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
@@ -8,11 +8,12 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BatchNames } from './batch-names.ts';
 import { textLength } from './bounded.ts';
 import { type LeaderSign, LeaderSigns, type PartitionKey, type Service, STALE_MILLIS } from './leader-signs.ts';
+import { type CountIncrease, compareCounts, type ListedCount } from './partition-counts.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { NO_ITEMS } from './small-index.ts';
 
 /** `Uuid.ZERO_UUID`: no topic id. */
-const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
+export const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** The partitions below this index have numbers as keys, which need no allocation. */
 const NUMBERED_PARTITIONS = 4096;
 const SHARED_STATES = 10_000;
@@ -57,6 +58,8 @@ interface KnownTopic {
   readonly serial: number;
   id: string | null;
   partitionCount: number | null;
+  /** The latest response with the highest partition count that the topic has had since it was created. */
+  highestCount: ListedCount | null;
 }
 
 /**
@@ -69,6 +72,7 @@ export class Topics extends PerClusterStore {
   isInWindow: (at: PacketPosition) => boolean = () => true;
   /** Changes of a partition's leader, leader epoch, ISR or replicas. */
   readonly changes = this.list<PartitionChange>('changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
+  readonly countIncreases = this.list<CountIncrease>('changes of partition counts', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
   /** The offset of the latest record of the metadata log that was applied. */
   readonly logOffsets = this.perCluster<'latest', number>('clusters', MAX_BROKER_ADDRESSES);
   readonly batchNames: BatchNames = new BatchNames(this.limits, (id, name) => this.#names.has(id) || this.hasStatedId(name));
@@ -93,6 +97,7 @@ export class Topics extends PerClusterStore {
     const known = this.#ensure(name, server);
     const isCreatedAgain = known.id !== null && known.id !== id;
     known.id = id;
+    if (isCreatedAgain) known.highestCount = null;
     // Its leader epochs start over.
     for (let partition = 0; isCreatedAgain && this.#delete(known, partition); ) partition++;
   }
@@ -112,8 +117,26 @@ export class Topics extends PerClusterStore {
     return this.#topics.allOf(name).some(({ id }) => id !== null);
   }
 
-  notePartitionCount(name: string, partitions: number, server: Server): void {
-    this.#ensure(name, server).partitionCount = partitions;
+  /** Records a response that lists all partitions of a topic. */
+  notePartitionCount(name: string, listed: ListedCount): void {
+    const known = this.#ensure(name, listed.origin.server);
+    const from = known.highestCount;
+    const verdict = from === null ? 'current' : compareCounts(from, listed);
+    if (verdict !== 'stale') known.partitionCount = listed.count;
+    if (verdict === 'increased' || verdict === 'current') known.highestCount = listed;
+    if (from !== null && verdict === 'increased') this.countIncreases.push({ topic: name, from, to: listed });
+  }
+
+  /** Records that a topic has at least this many partitions. */
+  noteSomePartitions(name: string, count: number, server: Server): void {
+    const known = this.#ensure(name, server);
+    known.partitionCount = Math.max(known.partitionCount ?? 0, count);
+  }
+
+  /** Records that a broker doesn't know a topic. If the name is listed again, it may be that of a new topic. */
+  noteUnknown(name: string, server: Server): void {
+    const known = this.#topics.get(server, name);
+    if (known?.highestCount?.topicId === null) known.highestCount = null;
   }
 
   partitionCount(topic: string, server?: Server): number | null {
@@ -208,7 +231,13 @@ export class Topics extends PerClusterStore {
   }
 
   #ensure(topic: string, server: Server | undefined): KnownTopic {
-    return this.#topics.ensure(server, topic, () => ({ topic, serial: this.#topicCount++, id: null, partitionCount: null }));
+    return this.#topics.ensure(server, topic, () => ({
+      topic,
+      serial: this.#topicCount++,
+      id: null,
+      partitionCount: null,
+      highestCount: null,
+    }));
   }
 
   #hasSeveralLeaders(topic: string, partition: number, server: Server): boolean {

@@ -3,9 +3,10 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
+import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import { endpointOf, type Listener } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { PartitionState } from '../model/topics.ts';
+import { NO_ID, type PartitionState } from '../model/topics.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** `EndpointType.BROKER`; the other type lists controllers (KIP-919). */
@@ -66,10 +67,10 @@ export const partitionStates: Reader = {
     for (const [address, same] of indexed(response?.brokers ?? [], ({ host, port }) => endpointOf(host, port)))
       if (same.length > 1)
         sharedAddresses.ensure(origin.server, address, () => ({ address, nodeIds: same.map(({ nodeId }) => nodeId), origin }));
-    for (const topic of response?.topics ?? []) readTopic(topic, origin, cluster);
+    readTopics(response?.topics ?? [], origin, cluster);
   },
   DescribeTopicPartitions({ origin, response }, cluster) {
-    for (const topic of response?.topics ?? []) readTopic(topic, origin, cluster);
+    readTopics(response?.topics ?? [], origin, cluster, response?.nextCursor?.topicName);
   },
   LeaderAndIsr: readDecisions,
   UpdateMetadata: readDecisions,
@@ -93,16 +94,27 @@ function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>
   }
 }
 
-function readTopic(
-  { name, partitions }: Bodies['MetadataResponse']['topics'][number],
-  { last, server }: Origin,
+/** `continued` is the topic whose further partitions follow in the next response (KIP-966). */
+function readTopics(
+  listed: Iterable<Bodies['MetadataResponse']['topics'][number]>,
+  { apiKey, server, first, last }: Origin,
   { topics }: Cluster,
+  continued?: string,
 ): void {
-  if (name === null) return;
-  let count = 0;
-  for (const { partitionIndex, leaderId: leader, leaderEpoch = -1, isrNodes: isr, replicaNodes: replicas, offlineReplicas } of partitions) {
-    topics.noteState(name, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since: last, server }, 'broker');
-    count = Math.max(count, partitionIndex + 1);
+  const origin = { apiKey, server, first, last };
+  for (const { name, topicId = NO_ID, errorCode, partitions } of listed) {
+    if (name === null) continue;
+    if (errorCode === UNKNOWN_TOPIC) topics.noteUnknown(name, server);
+    let count = 0;
+    let firstEpoch = -1;
+    for (const partition of partitions) {
+      const { partitionIndex, leaderId: leader, leaderEpoch = -1, isrNodes: isr, replicaNodes: replicas, offlineReplicas } = partition;
+      topics.noteState(name, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since: last, server }, 'broker');
+      count = Math.max(count, partitionIndex + 1);
+      if (partitionIndex === 0) firstEpoch = leaderEpoch;
+    }
+    if (count === 0) continue;
+    if (name === continued) topics.noteSomePartitions(name, count, server);
+    else topics.notePartitionCount(name, { count, topicId: topicId === NO_ID ? null : topicId, leaderEpoch: firstEpoch, origin });
   }
-  if (count > 0) topics.notePartitionCount(name, count, server);
 }

@@ -20,6 +20,7 @@ import type { OffsetMove } from '../../model/offsets.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { untilEndSentence } from './config-outcomes.ts';
+import { newPartitionsSentence } from './partition-increases.ts';
 import { namesInQuotas } from './quota-sentences.ts';
 import { resourcesOf } from './resources.ts';
 
@@ -37,7 +38,11 @@ export function operationFinding(cluster: Cluster, operations: NonEmpty<Operatio
   const origins = operations.map(({ origin }) => origin);
   return findingFrom(origins, {
     title: operationTitle(operations),
-    text: [...operationSentences(operations), newPartitionsSentence(cluster, operations), accessOutcomeSentence(cluster, operations)],
+    text: [
+      ...operationSentences(operations),
+      newPartitionsSentence(operations.flatMap((each) => addedPartitionsInUse(cluster, each))),
+      accessOutcomeSentence(cluster, operations),
+    ],
     about: aboutOperations(operations),
     ...spanOf(origins.map(({ first }) => first)),
     resource: resourceOfOperation(operations[0]),
@@ -81,14 +86,6 @@ function operationSentences(operations: NonEmpty<Operation>): Sentences {
     ]),
     others > 0 && message`the client made ${say.number(others)} more such changes`,
   ];
-}
-
-/** A producer maps keys to the new partitions only after its next metadata refresh. */
-function newPartitionsSentence(cluster: Cluster, operations: NonEmpty<Operation>): Message | false {
-  const used = operations.flatMap((each) => addedPartitionsInUse(cluster, each));
-  return (
-    used.length > 0 && message`producers then wrote to ${say.partitions(used)}, so record keys can map to different partitions than before`
-  );
 }
 
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
@@ -150,8 +147,10 @@ function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; reado
       return phrases(message`partitions of ${brief} were reassigned`, message`reassigned partitions of ${listed}`);
     case 'reassignment-cancelled':
       return phrases(message`the reassignment of ${brief} was cancelled`, message`cancelled the reassignment of ${listed}`);
-    case 'partitions-added':
-      return phrases(message`partitions were added to ${brief}`, message`increased ${listed} to ${action.count} partitions`);
+    case 'partitions-added': {
+      const from = action.countBefore ? message` from ${action.countBefore}` : '';
+      return phrases(message`partitions were added to ${brief}`, message`increased ${listed}${from} to ${action.count} partitions`);
+    }
     case 'offsets-set':
     case 'offsets-deleted': {
       const verb = action.kind === 'offsets-set' ? 'reset' : 'deleted';

@@ -2,13 +2,18 @@ import { indexed } from '../../../base/collections.ts';
 import { isAfter } from '../../../origin/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
-import { logsOf, type Partition } from '../../entities/topics.ts';
+import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 
 const writtenByTopic = derived((cluster) => {
   const written = [...logsOf(cluster).values()].flatMap(({ partition, recordsProduced }) => (recordsProduced ? partition : []));
   return indexed(written, ({ topic }) => topic);
 });
+
+/** The partitions from index `first` up to, but not including, `end` to which a producer has written. */
+export function writtenPartitions(cluster: Cluster, topic: Topic, first: number, end: number): Partition[] {
+  return (writtenByTopic(cluster).get(topic) ?? []).filter(({ index }) => index >= first && index < end);
+}
 
 /** The partitions that an operation added, and to which a producer has written. */
 export function addedPartitionsInUse(cluster: Cluster, operation: Operation): Partition[] {
@@ -20,7 +25,7 @@ export function addedPartitionsInUse(cluster: Cluster, operation: Operation): Pa
   };
   // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
   const isOldCountKnown = wasListed(topic.partition(0));
-  return (writtenByTopic(cluster).get(topic) ?? []).filter(
-    (partition) => partition.index === count - 1 || (partition.index < count && isOldCountKnown && !wasListed(partition)),
+  return writtenPartitions(cluster, topic, 0, count).filter(
+    (partition) => partition.index === count - 1 || (isOldCountKnown && !wasListed(partition)),
   );
 }

@@ -9,12 +9,14 @@ import { positionsByClient } from '../../entities/positions.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { NonMemberClient } from '../../model/offsets.ts';
+import { countBefore } from './partition-increases.ts';
 
 /** The admin operations, sorted by time, without the commits of consumers that are not members of their group. */
 export const adminOperations = derived((cluster) => {
   const seen = new Set<object | undefined>();
   return operationsOf(cluster).flatMap((operation): Operation[] => {
     const { origin } = operation;
+    if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(cluster, operation) }];
     if (operation.kind !== 'offsets-set') return [operation];
     // How far the offsets moved is known only for a client's first commit to a group.
     const nonMember = cluster.offsets.nonMember(origin.client, operation.group.id, origin.server);

@@ -1,5 +1,6 @@
 import { MAX_INSPECTED_BYTES, MAX_INSPECTED_RECORDS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { Server } from '../../../origin/server.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 import { Retries } from '../retries.ts';
 import type { Produced } from '../traffic-events.ts';
@@ -18,7 +19,8 @@ export class RecordTally {
   withoutKey = 0;
   nullValues = 0;
   emptyValues = 0;
-  keysInSeveralPartitions = 0;
+  /** For each key that is in several partitions, when it was first seen in a second one. */
+  readonly keyMoves: PacketPosition[] = [];
   /** By a digest of the key, which is never printed. */
   readonly #partitionOfKey = new Map<string, number>();
   /** The partition and base offset of each batch that was read. A broker returns only whole batches. */
@@ -49,7 +51,7 @@ export class RecordTally {
   }
 
   /** `valueBytes` is null for a null value. */
-  add(partition: number, keyDigest: string | null, valueBytes: number | null): void {
+  add(partition: number, keyDigest: string | null, valueBytes: number | null, at: PacketPosition): void {
     this.records++;
     if (valueBytes === null) this.nullValues++;
     else if (valueBytes === 0) this.emptyValues++;
@@ -61,7 +63,7 @@ export class RecordTally {
     if (known === undefined) this.#partitionOfKey.set(keyDigest, partition);
     else if (known !== partition && known !== SEVERAL) {
       this.#partitionOfKey.set(keyDigest, SEVERAL);
-      this.keysInSeveralPartitions++;
+      this.keyMoves.push(at);
     }
   }
 }

@@ -25,13 +25,16 @@ import {
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
+import { increaseMessage, increaseSourceSentences } from '../../findings/wording/partition-increases.ts';
 import { overridesOf } from '../../inference/configs/overrides.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
+import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { AccessConcerns } from './access-section.ts';
 import { type Event, eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { concerning, type Mentioned, type Subjects, soleClient } from './subjects.ts';
+import { movedKeySentences } from './topic-sections.ts';
 
 /** The config changes and admin operations that concern the subjects, or that they made. Refused config changes are included. */
 export function changeSection(facts: PageFacts, subjects: Subjects): Section {
@@ -51,7 +54,8 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
   const events = [
     ...changeEvents(facts, changes, actor),
     ...writeEvents(facts, writes, actor),
-    ...operationEvents(operationsAbout(facts, subjects), actor),
+    ...operationEvents(facts, operationsAbout(facts, subjects), actor),
+    ...increaseEvents(facts, subjects),
   ];
   return events.length === 0
     ? { title: 'Changes', absent: subjects.brokers.length > 0 ? 'changes of its configs' : 'admin changes' }
@@ -171,10 +175,33 @@ function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
     .filter((operation) => isConcerned({ clients: [operation.origin.client] }) || isAbout(operation));
 }
 
-function operationEvents(operations: readonly Operation[], actor: Actor): Event[] {
+function operationEvents(facts: PageFacts, operations: readonly Operation[], actor: Actor): Event[] {
   return grouped(operations, (each) => [each.origin.client.serial, { ...each, origin: null, target: null }]).map((alike) => ({
     ...spanOf(alike.map(({ origin }) => origin.first)),
     weight: 3,
-    text: () => [message`${actor(alike[0].origin)} ${operationMessage(alike[0])}${repeatsOf(alike.length, 1)}`],
+    text: () => {
+      const [operation] = alike;
+      return [
+        message`${actor(operation.origin)} ${operationMessage(operation)}${repeatsOf(alike.length, 1)}`,
+        ...(operation.kind === 'partitions-added' ? movedKeySentences(facts, operation.topic, operation.origin.first) : []),
+      ];
+    },
   }));
+}
+
+/** Such a change happened between the last response with the old count and the first one with the new count. */
+function increaseEvents(facts: PageFacts, subjects: Subjects): Event[] {
+  const isConcerned = concerning(subjects);
+  return unrequestedIncreases(facts.cluster)
+    .filter(({ topic, from, to }) => facts.scope.overlaps(from.origin.last, to.origin.last) && isConcerned({ topics: [topic] }))
+    .map((increase) => ({
+      first: increase.from.origin.last,
+      last: increase.to.origin.last,
+      weight: 3,
+      text: () => [
+        increaseMessage([increase]),
+        ...movedKeySentences(facts, increase.topic, increase.from.origin.last),
+        ...increaseSourceSentences([increase]),
+      ],
+    }));
 }

@@ -2,10 +2,13 @@ import { grouped, indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { isoTime, parseIsoTime } from '../../../contract/time.ts';
+import { isAfter } from '../../../origin/instants.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { operationsOf } from '../../entities/operations.ts';
 import { type Flow, inPartition, logsOf, type Partition, type Topic, topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { RecordTally } from '../../model/details/record-counts.ts';
 import { volumeOf } from './flow-sections.ts';
 import type { PageFacts } from './page-facts.ts';
 import { firstValueOf, logEndOf, offsetMove } from './partition-offsets.ts';
@@ -180,13 +183,30 @@ export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Fl
   );
 }
 
-/** Counts over the keys and values of the records that were written, or else of those that were read. */
-export function keySection(facts: PageFacts, topic: Topic): Section {
-  const { cluster, details } = facts;
+/** The counts over the records that were written, or else over those that were read. */
+function tallyOf({ cluster, details }: PageFacts, topic: Topic): RecordTally | undefined {
   const tallies = [...details.records.tallies.values()].filter(
     (each) => topicAt(cluster, each.topic, each.server) === topic && each.records > 0,
   );
-  const tally = tallies.find(({ source }) => source === 'written') ?? tallies[0];
+  return tallies.find(({ source }) => source === 'written') ?? tallies[0];
+}
+
+/** How many keys producers began to write to another partition after a time. Keys that moved earlier show that the count isn't the cause. */
+export function movedKeySentences(facts: PageFacts, topic: Topic, since: PacketPosition): Sentences {
+  const tally = tallyOf(facts, topic);
+  if (tally?.source !== 'written') return [];
+  const moved = tally.keyMoves.filter((at) => isAfter(at, since)).length;
+  const earlier = tally.keyMoves.length - moved;
+  if (moved === 0) return [];
+  const keys = message`${say.number(moved)} of the ${say.counted(tally.keys, 'key')} ${facts.details.records.isFull ? 'that were inspected' : 'in the capture'}`;
+  return [
+    message`after that, ${keys} moved to another partition, and Kafka keeps no order between partitions`,
+    earlier > 0 && message`${say.counted(earlier, 'key')} had been in several partitions even before`,
+  ];
+}
+
+export function keySection(facts: PageFacts, topic: Topic): Section {
+  const tally = tallyOf(facts, topic);
   if (tally === undefined) return { title: 'Keys and values' };
   const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
   return table(
@@ -198,10 +218,10 @@ export function keySection(facts: PageFacts, topic: Topic): Section {
       { heading: 'null value', of: ({ nullValues }) => nullValues },
       { heading: 'empty value', of: ({ emptyValues }) => emptyValues },
       { heading: 'different keys', of: ({ keys }) => keys },
-      { heading: 'keys in several partitions', of: ({ keysInSeveralPartitions }) => keysInSeveralPartitions },
+      { heading: 'keys in several partitions', of: ({ keyMoves }) => keyMoves.length },
     ],
     {
-      note: message`of ${details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}${hasNoAcks ? ' or sent with acks=0' : ''}`,
+      note: message`of ${facts.details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}${hasNoAcks ? ' or sent with acks=0' : ''}`,
     },
   );
 }

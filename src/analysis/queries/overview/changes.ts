@@ -16,10 +16,12 @@ import { topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { configsMessage, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
+import { alikeIncreases, increaseMessage } from '../../findings/wording/partition-increases.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
+import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { OverviewContext } from './context.ts';
@@ -80,6 +82,12 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
       by: alike[0].origin,
       isHarmful: problems.has(alike[0].origin.first.number),
       message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
+    })),
+    ...alikeIncreases(unrequestedIncreases(cluster).filter(({ to }) => scope.hasPacket(to.origin.first))).map((alike) => ({
+      at: alike[0].to.origin.last,
+      by: null,
+      isHarmful: false,
+      message: () => increaseMessage(alike),
     })),
   ];
   const cited = findings.map(({ at }) => at?.number);

@@ -19,7 +19,7 @@ const WHOLE_KEY_BYTES = 40;
 export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Reader {
   let hasWrites = false;
 
-  function inspect({ decoded }: ReadExchange, message: Decoded, data: PartitionOutline, tally: RecordTally): void {
+  function inspect({ origin, decoded }: ReadExchange, message: Decoded, data: PartitionOutline, tally: RecordTally): void {
     for (const batch of decoded.context?.records(message, data.records)?.batches() ?? []) {
       if (batch.isControl || !batch.holdsRecords || counts.isFull) continue;
       if (tally.source === 'read' && !tally.isNewBatch(data.partition, batch.baseOffset)) continue;
@@ -28,7 +28,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
         const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
         const valueBytes = value === NO_ENTRY ? null : contentBytes(record, value);
         counts.inspected((key === NO_ENTRY ? 0 : contentBytes(record, key)) + (valueBytes ?? 0));
-        tally.add(data.partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes);
+        tally.add(data.partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes, origin.first);
       }
     }
   }

@@ -35,11 +35,11 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   /** The log of the latest call, which comes right before its exchange; null if that call isn't counted. */
   let current: ConnectionLog | null = null;
 
-  /** `partitions` are all those of the topic; none if the response doesn't list them. */
+  /** `partitions` are all those of the topic; none if the response doesn't list them. The model's count ignores a stale response. */
   function recordTopic({ server, last }: Origin, name: string, partitions: readonly unknown[] = []): void {
     const topic = topics.ensure(server, name, () => ({ name, server, partitions: null }));
     if (partitions.length > 0 && (topic.partitions === null || scope.overlaps(last, null)))
-      topic.partitions = { count: partitions.length, at: last };
+      topic.partitions = { count: scope.cluster.topics.partitionCount(name, server) ?? partitions.length, at: last };
   }
 
   return {

@@ -18,6 +18,7 @@ import * as say from '../../findings/say.ts';
 import { resourcesInShort, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
+import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { writeFinding } from './shared/change-finding.ts';
 
@@ -154,7 +155,11 @@ const contradictedChanges = derived(({ configs }) =>
 
 /** The topics whose partitions or replicas were changed, or that were deleted. Their last known layout says nothing about earlier ones. */
 const reshapedTopics = derived(
-  (cluster) => new Set(adminOperations(cluster).flatMap((each) => ('topic' in each && RESHAPINGS.has(each.kind) ? each.topic : []))),
+  (cluster) =>
+    new Set([
+      ...adminOperations(cluster).flatMap((each) => ('topic' in each && RESHAPINGS.has(each.kind) ? each.topic : [])),
+      ...unrequestedIncreases(cluster).map(({ topic }) => topic),
+    ]),
 );
 
 function* layoutDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {

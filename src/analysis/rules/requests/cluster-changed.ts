@@ -1,8 +1,21 @@
+import type { NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { spanOf } from '../../../origin/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
+import {
+  alikeIncreases,
+  increaseMessage,
+  increaseSourceSentences,
+  newPartitionsSentence,
+} from '../../findings/wording/partition-increases.ts';
+import { writtenPartitions } from '../../inference/producers/added-partitions.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
+import { type PartitionIncrease, unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { replacementFinding, replacements } from './shared/replacements.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
@@ -11,7 +24,9 @@ export const clusterChanged: Rule = {
   code: 'cluster-changed',
   docs: {
     title: 'Admin operation',
-    what: 'Somebody changed ACLs, quotas, passwords, partitions or the offsets of a group, or deleted a group.',
+    what:
+      'Somebody changed ACLs, quotas, passwords, partitions or the offsets of a group, or deleted a group. ' +
+      'A higher partition count is also reported if only Metadata responses show it.',
     routineWhen: 'The change was planned.',
     action: 'Nothing needs to be done if you expected the change.',
   },
@@ -21,5 +36,28 @@ export const clusterChanged: Rule = {
       if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(cluster, replacement);
     const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
     yield* operationFindings(cluster, adminOperations(cluster).filter(isShown));
+    for (const alike of alikeIncreases(unrequestedIncreases(cluster))) yield increaseFinding(cluster, alike);
   },
 };
+
+/** The clients that got the responses had no part in the change, so the finding names none. */
+function increaseFinding(cluster: Cluster, alike: NonEmpty<PartitionIncrease>): Finding {
+  const [{ topic, from, to }] = alike;
+  const topics = alike.map((each) => each.topic);
+  const { first, last } = spanOf(alike.flatMap((each) => [each.from.origin.last, each.to.origin.last]));
+  return {
+    title: increaseMessage(alike),
+    text: [
+      message`brokers listed ${say.counted(from.count, 'partition')} for ${say.topics(topics)}, and later ${say.number(to.count)}`,
+      ...increaseSourceSentences(alike),
+      newPartitionsSentence(topics.flatMap((each) => writtenPartitions(cluster, each, from.count, to.count))),
+    ],
+    about: { topics },
+    ...aboutResource(topic),
+    count: alike.length,
+    first,
+    last,
+    proof: to.origin.first,
+    evidence: { view: 'lines', apis: new Set([from.origin.apiKey, to.origin.apiKey]), resource: topic, since: from.origin.first },
+  };
+}

@@ -1,0 +1,40 @@
+import { indexed } from '../../../base/collections.ts';
+import { isAfter } from '../../../origin/instants.ts';
+import { type Operation, operationsOf } from '../../entities/operations.ts';
+import { type Topic, topicAt } from '../../entities/topics.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { CountIncrease } from '../../model/partition-counts.ts';
+
+/** A partition count that grew between two responses. */
+export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
+  readonly topic: Topic;
+  /** Whether the capture has the CreatePartitions request. */
+  readonly isRequested: boolean;
+}
+
+/** By topic, without the topics that were deleted or created in between. */
+const increasesByTopic = derived((cluster) => {
+  const increases = cluster.topics.countIncreases.all();
+  const operations = indexed(increases.length > 0 ? operationsOf(cluster) : [], (each) => ('topic' in each ? each.topic : null));
+  const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
+    const topic = topicAt(cluster, name, to.origin.server);
+    const earlier = (operations.get(topic) ?? []).filter(({ origin }) => isAfter(to.origin.last, origin.first));
+    const isReplaced = earlier.some(
+      ({ kind, origin }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(origin.first, from.origin.last),
+    );
+    const isRequested = earlier.some((each) => each.kind === 'partitions-added' && each.count === to.count);
+    return isReplaced ? [] : [{ topic, from, to, isRequested }];
+  });
+  return indexed(all, ({ topic }) => topic);
+});
+
+/** The increases that only responses show. The others are admin operations. */
+export function unrequestedIncreases(cluster: Cluster): PartitionIncrease[] {
+  return [...increasesByTopic(cluster).values()].flat().filter(({ isRequested }) => !isRequested);
+}
+
+/** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
+export function countBefore(cluster: Cluster, { topic, count, origin }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
+  const increases = increasesByTopic(cluster).get(topic);
+  return increases?.find(({ to }) => to.count === count && isAfter(to.origin.last, origin.first))?.from.count ?? null;
+}
