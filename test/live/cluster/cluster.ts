@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { SMALL_JAVA } from '../broker.ts';
 import { kafkaLibraries } from '../libraries.ts';
 import { Running, until } from '../running.ts';
@@ -28,19 +29,25 @@ export class Cluster {
     this.#overrides = overrides;
   }
 
-  async start(): Promise<void> {
+  async start(brokers = BROKERS): Promise<void> {
     process.on('exit', () => rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 }));
     await java('kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', this.#configure(CONTROLLER)).succeeded();
     // A broker's log directory needs only this file, which saves a JVM for each.
-    for (const node of BROKERS) {
+    for (const node of brokers) {
       mkdirSync(join(this.folder, `data-${node}`));
       this.properties(join(`data-${node}`, 'meta'), { version: 1, 'cluster.id': CLUSTER_ID, 'node.id': node });
     }
-    await Promise.all([CONTROLLER, ...BROKERS].map((node) => this.startNode(node)));
+    await Promise.all([CONTROLLER, ...brokers].map((node) => this.startNode(node)));
   }
 
   isRunning(node: number): boolean {
     return this.#nodes.get(node)?.hasEnded === false;
+  }
+
+  /** Calls `listener` for each line that a running node logs from now on. */
+  onLog(node: number, listener: (line: string) => void): void {
+    const output = this.#nodes.get(node)?.child.stdout;
+    if (output) createInterface(output).on('line', listener);
   }
 
   async startNode(node: number): Promise<void> {
