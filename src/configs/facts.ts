@@ -32,7 +32,10 @@ export interface ResourceDescription extends AtCluster {
   readonly configs: ConfigSet;
   /** The server evidently lists all keys, so a key that is missing is not set. Null if only some keys were requested. */
   readonly isComplete: boolean | null;
-  /** The keys that the request named for a broker, but that the result lacks. Brokers list some keys only while they are set. */
+  /**
+   * The keys that the request named, but that the result lacks. For a broker, all of them, since it lists some keys only while they are
+   * set. For other resources, only the keys that belong to another type.
+   */
   readonly absentKeys: readonly string[];
   /** It is part of a CreateTopics response, which has the controller's defaults and not those of the broker that sends it. */
   readonly isOfController?: boolean;

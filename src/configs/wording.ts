@@ -9,7 +9,7 @@ import { DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
 import { reloadsFile } from './caveats.ts';
 import type { ConfigChange } from './facts.ts';
 import { isPlaceholder } from './synonyms.ts';
-import { type ConfigEdit, type ConfigValue, isClusterDefault, isStaticValue } from './values.ts';
+import { afterEdit, type ConfigEdit, type ConfigValue, isClusterDefault, isStaticValue } from './values.ts';
 
 /** What is said of a change. A `history` row has all of it too. */
 export type Change = Pick<ConfigChange, 'resource' | 'key' | 'from' | 'to' | 'isSecret' | 'op' | 'edit' | 'effect' | 'evidence'>;
@@ -89,10 +89,20 @@ export function isReload({ resource, key, edit, from, to }: Change): boolean {
 export function effectMessage(change: Change): Message | null {
   const { resource, key, effect, op } = change;
   if (isReload(change)) return plain('writing the same path makes the broker reload the file, if it was modified');
-  if (effect !== 'not-applied') return effect === 'none' ? plain('nothing changed') : null;
+  if (effect !== 'not-applied') return effect === 'none' ? plain('nothing changed') : listEditMessage(change);
   if (op === 'CREATE') return plain('later descriptions have another value');
   const misplaced = misplacedText(resource.type, key);
   return plain(`that had no effect: ${misplaced === null ? 'the old value was still reported' : `the key is ${misplaced}`}`);
+}
+
+/** Says where an APPEND or a SUBTRACT started, if starting from the inherited list would have had another result. */
+export function listEditMessage({ resource, key, edit, from, to, isSecret }: Change): Message | null {
+  if ((edit?.op !== 'APPEND' && edit?.op !== 'SUBTRACT') || isSecret || from.isSet !== false || from.value === null) return null;
+  const actual = afterEdit(resource, edit, from).value;
+  const expected = afterEdit(resource, edit, { ...from, isSet: true }).value;
+  if (actual === null || !isSameValue(actual, to.value) || isSameValue(actual, expected)) return null;
+  const action = message`the ${edit.op} of ${valueMessage(key, edit.value ?? '')}`;
+  return message`without an override, ${action} started from Kafka's built-in default, not from the inherited ${valueMessage(key, from.value)}`;
 }
 
 /** Says how a broker described the written value, if it resolved a placeholder in it or spells it differently. */

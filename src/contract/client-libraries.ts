@@ -211,6 +211,11 @@ function versionsOf(software: Software): Versions {
   return [versionNumber(major - 4, minor, 0), versionNumber(major - 4, minor, LAST_PART)];
 }
 
+/** Whether software is certainly the Java client of this release, such as `4.1.0`, or of a later one. */
+export function isJavaClientSince(software: Software, release: string): boolean {
+  return isJavaClient(software) && versionsOf(software)[0] >= parseVersion(release)[0];
+}
+
 /** The defaults that a setting had in these versions. A version older than those listed may have any of the listed defaults. */
 function defaultsIn({ defaults }: ClientLibrary, [lowest, highest]: Versions, key: SettingKey): string[] {
   const changes = Object.entries(defaults).flatMap(([version, values]) => {

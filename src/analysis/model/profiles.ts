@@ -48,6 +48,8 @@ export class Profile {
   firstDelivery: Origin | null = null;
   latestDelivery: Origin | null = null;
   hasLoggedIn = false;
+  /** It sent a Metadata request that wasn't only for the brokers. */
+  hasAskedForTopics = false;
   /** Another client id later used one of its connections. Some libraries send their handshakes without a client id. */
   sharesConnections = false;
   /** A limit was reached and details were dropped, so nothing can be concluded from what the profile lacks. */

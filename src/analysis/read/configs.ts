@@ -15,6 +15,7 @@ import { type Bodies, entryOf, type PartialBody, partialViewOf } from '../../pro
 import { nodeAt } from '../../protocol/decode/walk.ts';
 import { WireMemo } from '../../protocol/decode/wire-memo.ts';
 import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
+import { isMisplaced } from '../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, configOperations, TOPIC, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
 import { forwardedTo, type Read, type Reader } from './reader.ts';
 
@@ -49,8 +50,9 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         const isForAllKeys = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
         const isComplete = isForAllKeys ? listsAllKeys(resource, configs) : null;
         // If a request names a resource twice, we can't tell which keys each result should have.
-        const [asked, again] = (resource.type === BROKER && byKeys.get(idOf(result))) || [];
-        const absentKeys = asked && !again ? (asked.configurationKeys ?? []).filter((key) => !configs.get(key)) : NO_KEYS;
+        const [asked, again] = (byKeys.size > 0 && byKeys.get(idOf(result))) || [];
+        const isAbsent = (key: string) => !configs.get(key) && (resource.type === BROKER || isMisplaced(resource.type, key));
+        const absentKeys = asked && !again ? (asked.configurationKeys ?? []).filter(isAbsent) : NO_KEYS;
         cluster.configs.described(resource, { configs, isComplete, absentKeys }, origin, mayExtend);
       }
     },

@@ -41,6 +41,9 @@ export const profileDetails = {
     for (const { produces, fetches } of profiled.values()) for (const timer of [produces, fetches]) timer.interrupted();
   },
 
+  Metadata: ofProfiled(({ request }, { profile }) => {
+    profile.hasAskedForTopics ||= request?.topics?.length !== 0;
+  }),
   Produce: ofProfiled(readProduce),
   Fetch: ofProfiled(readFetch),
   ShareFetch: ofProfiled((exchange, connection, cluster) => {

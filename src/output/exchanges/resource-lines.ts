@@ -4,6 +4,7 @@ import { countText, many, plural } from '../../base/text/quantities.ts';
 import { caveatOf } from '../../configs/caveats.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import type { ShownConfig } from '../../configs/recent/shown-config.ts';
+import { misplacedText } from '../../protocol/schema/config-keys.ts';
 import { type ConfigOrigin, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { isWhole, type ShownResource } from '../shown-configs.ts';
@@ -79,7 +80,7 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: View
     note(listing !== 'differences' && unlistedText(asBefore, unlisted, rows, isWhole(resource))),
     note(!isWhole(resource) && missingText(resource, absence), theme.bad),
     note(
-      isWhole(resource) && listing !== 'differences' && absentKeysText(keys?.filter((key) => !differing.has(key)) ?? [], resource.configs),
+      isWhole(resource) && listing !== 'differences' && absentKeysText(keys?.filter((key) => !differing.has(key)) ?? [], resource),
       theme.code,
     ),
     note(endedError && `readable again: in #${endedError.number} this client got ${endedError.error}`, theme.code),
@@ -164,10 +165,14 @@ function missingText({ configs, configCount }: ShownResource, absence: string): 
 }
 
 /** A broker ignores a key that it doesn't know, without an error (`ConfigHelper.createResponseConfig`). */
-function absentKeysText(keys: readonly string[], configs: readonly ShownConfig[]): string {
+function absentKeysText(keys: readonly string[], { type, configs }: ShownResource): string {
   const present = new Set(configs.map(({ key }) => key));
   const absent = keys.filter((key) => !present.has(key));
-  return absent.length === 0 ? '' : `asked for, but not in the response: ${absent.map(visibleText).join(', ')}`;
+  const parts = Array.from(
+    indexed(absent, (key) => misplacedText(type, key)),
+    ([reason, alike]) => `${alike.map(visibleText).join(', ')}${reason === null ? '' : ` (${alike.length > 1 ? 'each ' : ''}${reason})`}`,
+  );
+  return absent.length === 0 ? '' : `asked for, but not in the response: ${parts.join('; ')}`;
 }
 
 function errorLines({ title, error, errorMessage }: ShownResource, view: View): string[] {

@@ -23,6 +23,7 @@ export const INCREMENTAL_ALTER_CONFIGS = 44;
 export const ENVELOPE = 58;
 export const FETCH_SNAPSHOT = 59;
 export const DESCRIBE_CLUSTER = 60;
+export const LIST_CONFIG_RESOURCES = 74;
 export const SHARE_FETCH = 78;
 
 /** APIs whose messages hold records. */

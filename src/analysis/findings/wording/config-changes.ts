@@ -1,6 +1,6 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
-import { actionMessage, isReload, valueMessage, valuesMessage } from '../../../configs/wording.ts';
+import { actionMessage, isReload, listEditMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted } from '../../../configs/writes.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
@@ -91,12 +91,18 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
     return message`${verb === 'cut' ? verb : verbOf(some)} ${say.listed(each)}`;
   };
   const unconfirmed = unconfirmedSentence(first);
+  const listEdit = (parts ?? [first]).map(listEditMessage).find(Boolean);
   if (parts === null) {
     const count = say.counted(changes.length, verb === 'set' ? 'write' : 'change');
-    return [message`${did(keysMessage(changes))}, in ${count}`, !first.isSecret && message`the first one ${detail([first])}`, unconfirmed];
+    return [
+      message`${did(keysMessage(changes))}, in ${count}`,
+      !first.isSecret && message`the first one ${detail([first])}`,
+      listEdit,
+      unconfirmed,
+    ];
   }
   if (parts.length === 1 && verb === 'cut') return [message`${did(keysMessage(parts))}${valuesMessage(first)}`, unconfirmed];
-  if (parts.length === 1) return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, unconfirmed];
+  if (parts.length === 1) return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEdit, unconfirmed];
   const [blind, others] = [parts.filter(isBlindDelete), parts.filter((part) => !isBlindDelete(part))];
   // Two keys with their old and new values fill a sentence.
   const [listed, further] = [others.slice(0, 2), others.slice(2)];
@@ -106,6 +112,7 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
     further.length > 0 && message`it also ${detail(further.length > 2 ? further.slice(0, 1) : further)}`,
     further.length > 2 && message`the others were ${keysMessage(further.slice(1))}`,
     blind.length > 0 && message`it deleted ${keysMessage(blind)}`,
+    listEdit,
     unconfirmed,
   ];
 }

@@ -12,6 +12,7 @@ import { spanOf } from '../../../origin/instants.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, parentLoggers } from '../../../protocol/schema/config-verdicts.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import {
   BROKER,
   BROKER_LOGGER,
@@ -26,15 +27,13 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type NotedValue, withCaveats } from '../config-notes.ts';
+import { symptomsOf } from './config-symptoms.ts';
 import { type LastValue, lastValuesOf } from './last-values.ts';
 import type { PageFacts } from './page-facts.ts';
 import { type Column, name, table } from './table.ts';
 
-/** The defaults that a page shows beside the overrides: those that govern retention, compaction, size, timestamps, and where a group begins. */
-const GOVERNING_KEYS: ReadonlyMap<number, readonly string[]> = new Map([
-  [TOPIC, ['cleanup.policy', 'retention.ms', 'retention.bytes', 'max.message.bytes', 'message.timestamp.type', 'min.insync.replicas']],
-  [GROUP, ['consumer.session.timeout.ms', 'share.auto.offset.reset', 'share.record.lock.duration.ms', 'share.delivery.count.limit']],
-]);
+/** The order of a resource's configs on its page, the highest first. */
+const Rank = { explaining: 5, own: 4, inherited: 3, always: 2, static: 1, default: 0 } as const;
 
 /** Without `--full`, an index shows this many times the rows of other sections, and this many names in a row. */
 const INDEX_ROWS_FACTOR = 3;
@@ -65,12 +64,15 @@ function isRevealed(resource: Resource, { key, source, isDescribed }: LastValue)
   return resource.type === BROKER && source === STATIC_BROKER_CONFIG && (isClusterDefault(resource) || (!isDescribed && hasUnits(key)));
 }
 
-/** The values of a resource that a page lists: its overrides and the keys in `always`, or with `--key` those keys. */
-function shownValues({ options, style }: PageFacts, { resource }: Configured, all: readonly NotedValue[], always: readonly string[] = []) {
+/** The values of a resource that a page lists: its overrides and those that `isAdded` selects, or with `--key` those keys. */
+function shownValues(
+  { options, style }: PageFacts,
+  { resource }: Configured,
+  all: readonly NotedValue[],
+  isAdded = (_: LastValue) => false,
+) {
   const isSkipped = (last: LastValue) => isRevealed(resource, last) || (Number.isFinite(style.maxRows) && isIdentity(resource, last));
-  return all.filter(
-    (last) => options.hasKey?.(last.key) ?? (always.includes(last.key) || (isOverride(resource.type, last) && !isSkipped(last))),
-  );
+  return all.filter((last) => options.hasKey?.(last.key) ?? (isAdded(last) || (isOverride(resource.type, last) && !isSkipped(last))));
 }
 
 function valuesOf({ cluster, options }: PageFacts, configured: Configured): NotedValue[] {
@@ -111,29 +113,40 @@ function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | 
   return { column: hasAny && { heading: '', of: (row: Item) => plain(remarkOf(row) ?? '') }, prose: hasAny && ('below' as const) };
 }
 
-/** The overrides of one resource, then its governing defaults. With `--key`, those keys instead. */
+/**
+ * The configs of one resource: those that explain a symptom, its overrides, and the defaults that decide most. With `--full`, also all
+ * others. With `--key`, those keys instead.
+ */
 export function configSection(facts: PageFacts, configured: Configured | undefined, title = 'Configs'): Section {
   const all = configured ? valuesOf(facts, configured) : [];
-  if (configured === undefined || all.length === 0) return { title, note: plain('not seen') };
+  const symptoms = configured ? symptomsOf(facts, configured) : [];
+  const explanations = symptoms.flatMap((each) => each.sentences);
+  if (configured === undefined || all.length === 0) return table(facts, title, [], [], { note: plain('not seen'), facts: explanations });
   const { resource } = configured;
   const { type } = resource;
-  const governing = GOVERNING_KEYS.get(type) ?? [];
-  const rankOf = (last: LastValue) =>
-    last.source === ownSource(resource) ? 3 : last.origin === 'dynamic' ? 2 : governing.includes(last.key) ? 1 : 0;
-  const rows = shownValues(facts, configured, all, governing).map((last) => ({ last, rank: rankOf(last) }));
+  const explaining = symptoms.flatMap(({ keys }) => keys);
+  const always = [...explaining, ...(type === TOPIC ? decidingConfigs.anyTopic : type === GROUP ? decidingConfigs.anyGroup : [])];
+  const rankOf = (last: LastValue) => {
+    if (explaining.includes(last.key)) return Rank.explaining;
+    if (last.source === ownSource(resource)) return Rank.own;
+    if (last.origin === 'dynamic') return Rank.inherited;
+    return always.includes(last.key) ? Rank.always : isOverride(type, last) ? Rank.static : Rank.default;
+  };
+  const isShown = (last: LastValue) => always.includes(last.key) || (facts.isFull && !isOverride(type, last));
+  const rows = shownValues(facts, configured, all, isShown).map((last) => ({ last, rank: rankOf(last) }));
   const described = all.filter(({ isDescribed }) => isDescribed).map(({ at }) => at);
   const latest = described.length > 0 && facts.when(spanOf(described).last);
   const earlierTime = ({ isDescribed, at }: LastValue) =>
     latest && isDescribed && messageText(facts.when(at)) !== messageText(latest) ? message`as of ${facts.when(at)}` : null;
   const { column, prose } = remarks(rows, ({ last, rank }) => {
-    const isExplained = type !== BROKER && (rank === 3 || (rank === 2 && !isBuiltIn(type, last.key, last.value)));
+    const isExplained = type !== BROKER && (rank === Rank.own || (rank === Rank.inherited && !isBuiltIn(type, last.key, last.value)));
     return last.caveat ?? ((isExplained && facts.style.explain(type, last.key)) || null);
   });
-  const others = all.filter((last) => !isOverride(type, last) && !governing.includes(last.key)).length;
+  const others = all.filter((last) => !isOverride(type, last) && !isShown(last)).length;
   return table(
     facts,
     title,
-    rows.sort((one, other) => other.rank - one.rank || governing.indexOf(one.last.key) - governing.indexOf(other.last.key)),
+    rows.sort((one, other) => other.rank - one.rank || always.indexOf(one.last.key) - always.indexOf(other.last.key)),
     [...valueColumns(facts, earlierTime), column],
     {
       note: say.joined(
@@ -142,8 +155,10 @@ export function configSection(facts: PageFacts, configured: Configured | undefin
         others > 0 && !facts.options.hasKey && message`${say.counted(others, 'other key')} not overridden`,
       ),
       prose,
-      weightOf: ({ last, rank }) => (last.caveat === null ? rank : 4),
-      toneOf: ({ last }) => (last.caveat !== null ? 'notable' : isOverride(type, last) ? undefined : 'muted'),
+      facts: explanations,
+      weightOf: ({ last, rank }) => (last.caveat === null ? rank : Rank.explaining),
+      toneOf: ({ last, rank }) =>
+        last.caveat !== null || rank === Rank.explaining ? 'notable' : isOverride(type, last) ? undefined : 'muted',
     },
   );
 }

@@ -21,6 +21,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { writeFinding } from './shared/change-finding.ts';
+import { controllerDefaultFindings } from './shared/controller-defaults.ts';
 
 const [TOPIC_ALREADY_EXISTS] = errorCodesOf('TOPIC_ALREADY_EXISTS');
 /** This many differences get a sentence each. Further ones are only named. */
@@ -45,7 +46,8 @@ export const topicDiffers: Rule = {
     title: 'Topic differs from its CreateTopics request',
     what:
       'A client asked for a topic with certain configs, partitions or replicas, and the topic has others. CreateTopics never alters ' +
-      'a topic that exists.',
+      'a topic that exists. The finding also reports a new topic that got the num.partitions or default.replication.factor of the ' +
+      'controller, although a broker has another value.',
     routineWhen: "The topic was tuned after its creation, and the client's values are only meant for a first start.",
     action:
       'Find out which value is right, and who else uses the topic. A shorter retention or another cleanup.policy deletes records. ' +
@@ -80,6 +82,7 @@ export const topicDiffers: Rule = {
         ...(keys.length === 0 && { evidence: requestsLike(first) }),
       };
     }
+    yield* controllerDefaultFindings(cluster);
   },
 };
 

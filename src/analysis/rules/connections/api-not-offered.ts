@@ -1,17 +1,42 @@
-import { message } from '../../../contract/message.ts';
-import { ALTER_CONFIGS, API_VERSIONS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { atServers } from '../../findings/rule.ts';
+import { grouped } from '../../../base/collections.ts';
+import { isJavaClientSince } from '../../../contract/client-libraries.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { spanOf } from '../../../origin/instants.ts';
+import {
+  ALTER_CONFIGS,
+  API_VERSIONS,
+  apiKeysOf,
+  DESCRIBE_CONFIGS,
+  INCREMENTAL_ALTER_CONFIGS,
+  LIST_CONFIG_RESOURCES,
+  METADATA,
+} from '../../../protocol/schema/api-keys.ts';
+import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Profile } from '../../model/profiles.ts';
+
+/** The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. */
+const NEEDED_VERSIONS = [
+  // KIP-339
+  { apiKey: INCREMENTAL_ALTER_CONFIGS, version: 0, release: '2.3.0', purpose: 'change single configs' },
+  // KIP-1142, `ListConfigResourcesRequest.Builder`
+  { apiKey: LIST_CONFIG_RESOURCES, version: 1, release: '4.1.0', purpose: 'list the groups and other resources that have configs' },
+] as const;
+/** What an admin client sends before its first call. */
+const startApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'Metadata', 'GetTelemetrySubscriptions', 'PushTelemetry');
 
 export const apiNotOffered: Rule = {
   code: 'api-not-offered',
   docs: {
     title: 'Config APIs not supported',
-    what: 'A broker has no DescribeConfigs API.',
-    causes: ['The server implements only a part of the Kafka protocol.', 'The broker is older than Kafka 0.11.'],
+    what:
+      'A broker has no DescribeConfigs API. Or a Java client disconnected without asking for anything, and the broker lacks a version of ' +
+      'a config API that its release needs.',
+    causes: ['The server implements only a part of the Kafka protocol.', 'The broker is older than Kafka 0.11, or older than the tool.'],
     routineWhen: "No tool needs the broker's configs.",
-    action: "Use the service's own way to read and change configs.",
+    action: "Use the tools of the broker's release, or the service's own way to read and change configs.",
   },
   *find(cluster) {
     for (const { server, offer } of cluster.servers.states.values()) {
@@ -31,5 +56,52 @@ export const apiNotOffered: Rule = {
         evidence: { view: 'lines', apis: [API_VERSIONS], server },
       };
     }
+    yield* missingVersions(cluster);
   },
 };
+
+/** Whether a client started, learned the brokers and disconnected, without a request for any topic or other resource. */
+function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: Profile): boolean {
+  if (hasAskedForTopics || isPartial || lifeCycle.wasRunning || lifeCycle.end?.by !== 'client') return false;
+  return requests.has(METADATA) && requests.keys().every((apiKey) => startApis.has(apiKey));
+}
+
+/** Brokers are often older than their clients, so that is reported only for a client that then asked for nothing. */
+function missingVersions(cluster: Cluster): Finding[] {
+  const idle = [...cluster.profiles.all()].filter(hasAskedNothing);
+  if (idle.length === 0 || !wouldShowAllBrokers(cluster)) return [];
+  const gaps = idle.flatMap(({ software, lifeCycle: { latest: origin } }) => {
+    const { offer } = cluster.servers.of(origin.server);
+    if (!offer?.versions.has(DESCRIBE_CONFIGS)) return [];
+    const need = NEEDED_VERSIONS.find(
+      ({ apiKey, version, release }) =>
+        (offer.versions.get(apiKey)?.max ?? -1) < version && software.some((each) => isJavaClientSince(each, release)),
+    );
+    return need ? { origin, need, offer } : [];
+  });
+  return grouped(gaps, ({ origin, need }) => [origin.server, need]).map((alike) => {
+    const [
+      {
+        origin: { server },
+        need,
+        offer,
+      },
+    ] = alike;
+    const origins = alike.map(({ origin }) => origin);
+    const clients = origins.map(({ client }) => client);
+    const [api, offered] = [say.api(need.apiKey), offer.versions.get(need.apiKey)];
+    const lack = offered ? message`offers ${api} only up to version ${offered.max}` : message`does not offer ${api}`;
+    return findingFrom(origins, {
+      title: message`${say.listener(cluster, server, 'short')} ${lack}`,
+      text: [
+        message`${say.clients(clients)} asked only for the brokers, and disconnected`,
+        message`since ${plain(need.release)}, the Java client needs version ${need.version} of ${api} to ${plain(need.purpose)}`,
+        message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
+        message`so the capture cannot show whether the client made that call`,
+      ],
+      about: atServers(cluster, [server]),
+      ...spanOf([offer.at, ...origins]),
+      evidence: { view: 'lines', apis: [API_VERSIONS], server },
+    });
+  });
+}

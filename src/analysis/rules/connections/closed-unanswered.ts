@@ -1,6 +1,7 @@
 import { maxOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -14,8 +15,10 @@ const NOTABLE_BYTES = 32 << 10;
 const MIN_SESSION_MILLIS = 1000;
 /** How much the time from connecting to the end of the login may vary. */
 const LOGIN_MILLIS = 500;
+/** A close this soon after a request is the server's reaction to it. */
+const PROMPT_MILLIS = 1000;
 const ZOOKEEPER_PORT = '2181';
-const showValuesOf = ['socket.request.max.bytes'];
+const showValuesOf = decidingConfigs.requestTooLarge;
 
 export const closedUnanswered: Rule = {
   code: 'closed-unanswered',
@@ -27,6 +30,7 @@ export const closedUnanswered: Rule = {
       'The broker, a proxy or a firewall had dropped an idle connection.',
       'The request was larger than socket.request.max.bytes, or malformed.',
       "The connection's SASL session had expired (connections.max.reauth.ms), and the client is too old to be told its lifetime.",
+      'The client does not negotiate versions, and the broker does not know the version of the request.',
       'The server is a proxy that lost its connection to the broker.',
       'The listener requires TLS, or belongs to another service, such as ZooKeeper.',
     ],
@@ -78,6 +82,28 @@ function sizeOf(group: readonly Closing[]): Message {
   );
 }
 
+/**
+ * A broker closes the connection at once on a version that it doesn't know (`RequestContext.parseRequest`). If its ApiVersions response
+ * is in the capture, version-refused reports that instead.
+ */
+function commonVersion(cluster: Cluster, oldest: readonly Closing[], isRepeated: boolean) {
+  const [first] = oldest;
+  if (first === undefined) return { cause: [] };
+  const { apiKey, server } = first.origin;
+  const { offer, apis } = cluster.servers.of(server);
+  const isSame = oldest.every(({ origin, apiVersion }) => origin.apiKey === apiKey && apiVersion === first.apiVersion);
+  if (!isSame || offer !== null) return { cause: [] };
+  const isPrompt = oldest.every(({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS);
+  const isSuspect = isRepeated && isPrompt && !apis.has(apiKey);
+  return {
+    cause: [
+      message`${oldest.length === 1 ? 'the' : 'each'} request was ${say.api(apiKey)} version ${first.apiVersion}`,
+      isSuspect && message`the broker responded to other APIs, and the capture has no ApiVersions response from it`,
+    ],
+    probableCause: isSuspect && message`the broker does not support that version`,
+  };
+}
+
 /** What the closed connections have in common. It suggests a cause only if they were closed one after another, not by a single event. */
 function commonTrait(cluster: Cluster, group: readonly Closing[]) {
   const oldest = group.filter(({ behind }) => behind === null);
@@ -92,7 +118,8 @@ function commonTrait(cluster: Cluster, group: readonly Closing[]) {
   const closedAges = oldest.map((each) => elapsed(opened(each), each.origin.first));
   const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
   const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
-  if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown')) return { cause: [] };
+  if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown'))
+    return commonVersion(cluster, oldest, isRepeated);
   return {
     cause: [
       message`each had been open for ${say.atLeast(closedAges, say.duration)}`,

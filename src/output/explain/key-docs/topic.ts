@@ -11,8 +11,8 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'retention.ms': {
     text:
-      'How long records are kept if cleanup.policy includes "delete"; -1 is no time limit, but retention.bytes still applies. A ' +
-      'segment expires only once its newest timestamp is this old, so its earlier records stay longer.',
+      'How long records are kept: a whole segment is deleted once its newest record is this old. It applies if cleanup.policy ' +
+      'includes "delete". -1 is no time limit, and retention.bytes can delete records sooner.',
     dependsOn: ['cleanup.policy', 'segment.ms', 'segment.bytes', 'message.timestamp.type', 'broker:log.retention.check.interval.ms'],
   },
   'retention.bytes': {

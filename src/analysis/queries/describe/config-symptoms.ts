@@ -1,0 +1,59 @@
+import { indexed, maxOf } from '../../../base/collections.ts';
+import type { Configured } from '../../../configs/last-values.ts';
+import { valueMessage } from '../../../configs/wording.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { misplacedText } from '../../../protocol/schema/config-keys.ts';
+import { listItems } from '../../../protocol/schema/config-verdicts.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { secondsOf } from '../../model/series.ts';
+import type { PageFacts, SeenOffsets } from './page-facts.ts';
+
+/** The default of `log.retention.check.interval.ms`. Any record may outlive its retention by this much. */
+const RETENTION_CHECK_MILLIS = 300_000;
+
+/** Something in the capture that the configs of a resource explain. */
+export interface ConfigSymptom {
+  readonly keys: readonly string[];
+  readonly sentences: Sentences;
+}
+
+export function symptomsOf(facts: PageFacts, configured: Configured): ConfigSymptom[] {
+  return [...(configured.resource.type === TOPIC ? oldRecords(facts, configured) : []), ...misplacedKeys(facts, configured)];
+}
+
+/** Records that were read although they were older than the retention of that time. */
+function oldRecords({ cluster, clientOffsets }: PageFacts, configured: Configured): ConfigSymptom[] {
+  const { resource, server } = configured;
+  const topic = topicOfConfig(cluster, configured).likely;
+  const reads = [...clientOffsets].flatMap(([partition, all]) => (partition.topic.likely === topic ? all : []));
+  const tooOld = reads.flatMap(({ began, origin, times }: SeenOffsets) => {
+    const at = (began?.origin ?? origin).first;
+    const [retention, policy] = ['retention.ms', 'cleanup.policy'].map((key) => cluster.configs.valueAt(resource, key, at, server)?.value);
+    const ageMillis = secondsOf(at) * 1000 - times.oldest;
+    if (retention === undefined || Number(retention) < 0 || !listItems(policy ?? 'delete').includes('delete')) return [];
+    return ageMillis > Number(retention) + RETENTION_CHECK_MILLIS ? { ageMillis, retention } : [];
+  });
+  const greatestAge = maxOf(tooOld, ({ ageMillis }) => ageMillis);
+  const oldest = tooOld.find(({ ageMillis }) => ageMillis === greatestAge);
+  if (oldest === undefined) return [];
+  const sentences = [
+    message`records with a timestamp ${say.duration(greatestAge)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
+    plain('a broker deletes only whole segments, and only when their newest record has expired'),
+    plain('a segment takes new records until it reaches segment.ms or segment.bytes'),
+  ];
+  return [{ keys: decidingConfigs.recordsOutliveRetention, sentences }];
+}
+
+/** A broker leaves a key of another resource type out of its response, without an error (`ConfigHelper.createResponseConfig`). */
+function misplacedKeys({ scope }: PageFacts, { resource }: Configured): ConfigSymptom[] {
+  const absent = resource.descriptions.flatMap(({ absentKeys, first, last }) => (scope.overlaps(first, last) ? absentKeys : []));
+  return Array.from(indexed(new Set(absent), (key) => misplacedText(resource.type, key))).flatMap(([reason, keys]) => {
+    if (reason === null) return [];
+    const asked = message`a client asked for ${say.listed(keys.map(say.configKey))}, and got no value`;
+    return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${plain(reason)}`] };
+  });
+}
