@@ -66,6 +66,9 @@ export interface SectionRow<Text = Message> {
   readonly isAbnormal?: boolean;
 }
 
+/** The heading of the `failure` rows in tables, on pages and in the report. */
+export const OTHER_FAILURES = 'Failures that no finding covers';
+
 /** The rows of each section, unless the page is printed in full. */
 export const SECTION_ROWS = 20;
 
@@ -74,7 +77,7 @@ export function isBlank({ absent, rows = [], facts = [], note }: Section<readonl
   return absent !== undefined || (rows.length + facts.length === 0 && !note?.length);
 }
 
-/** `No known faults, unusual errors or changes were seen.` */
+/** `No unusual errors, admin changes or reads were seen.` */
 export function absenceText<Text>(absent: readonly Section<Text>[], textOf: (note: Text) => string): string {
   const nouns = absent.map((section) => section.absent);
   const last = nouns.pop();

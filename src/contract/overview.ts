@@ -27,6 +27,8 @@ export interface Overview {
   /** The boundaries of the intervals of the time axis. Empty if the packets have no timestamps. */
   readonly edges: readonly number[];
   readonly findings: readonly OverviewFinding[];
+  /** The errors and failed connection attempts that no finding reports, the most frequent first. */
+  readonly failures: readonly OverviewFailure[];
   readonly marks: readonly Mark[];
   readonly configs: readonly Lane[];
   readonly brokers: readonly Lane[];
@@ -77,6 +79,10 @@ export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'sever
   readonly subjects: readonly SubjectKey[];
   /** The recommended action. */
   readonly action: string;
+}
+
+export interface OverviewFailure extends Claim {
+  readonly span: TimeSpan | null;
 }
 
 /** A config change, or another admin operation. */

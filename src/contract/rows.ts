@@ -178,6 +178,24 @@ export interface FindingRow {
   readonly causedBy?: string | null;
 }
 
+/** Errors of one API and code, or failed connection attempts with one destination and outcome, that no finding reports. */
+export interface FailureRow extends PacketRef {
+  readonly type: 'failure';
+  /** Null for connection attempts, as is `errorName`. */
+  readonly apiName: string | null;
+  readonly errorName: string | null;
+  /** `refused`, `unanswered`, `closed-by-server` or `reset-by-network`; null for errors. */
+  readonly outcome: string | null;
+  /** The server of the first failure. */
+  readonly server: string;
+  /** The number of responses or connections. */
+  readonly count: Count;
+  readonly firstTime: Time | null;
+  readonly lastTime: Time | null;
+  /** For people: the clients, resources and brokers, and what became of the retries. */
+  readonly text: string;
+}
+
 /** A resource for which a client's DescribeConfigs requests got an error. */
 export interface RefusalRow extends ResourceMembers, PacketRef {
   readonly type: 'refusal';
@@ -339,6 +357,7 @@ export interface ExposureRow extends PacketRef {
 export type SummaryRow =
   | CaptureRow
   | FindingRow
+  | FailureRow
   | ApiRow
   | ClientRow
   | RefusalRow

@@ -383,7 +383,7 @@ for (const [what, args, isClear] of [
   ['a filtered incident', ['--client-id', 'tracker', path], false],
 ] as const) {
   test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {
-    t.is(visibleText((await pageOf(...args)).html).includes('No known fault found'), isClear);
+    t.is(visibleText((await pageOf(...args)).html).includes('No check for a known fault found a problem'), isClear);
   });
 }
 
@@ -409,4 +409,10 @@ linuxTest('a page of a pipe has its proofs, and says at its top that it was inte
 test('a page without data is smaller than 600 KB', async (t) => {
   const { stdout } = await runCli(['report', '--empty']);
   t.true(stdout.length < 600_000, String(stdout.length));
+});
+
+test('a report lists the failures that no finding covers, in place of its verdict', async (t) => {
+  const text = visibleText((await pageOf('test/data/findings/rewind-while-a-member-runs.pcap.gz')).html);
+  t.regex(text, /Failures that no finding covers.*ops-script.*UNKNOWN_MEMBER_ID/s);
+  t.notRegex(text, /No check for a known fault/);
 });

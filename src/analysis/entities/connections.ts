@@ -86,6 +86,14 @@ export function peerHost({ client }: Pick<Endpoints, 'client'>): string {
   return hostOf(client);
 }
 
+const serversByHost = derived(({ directory }) => indexed(directory.all(), ({ host }) => host));
+
+/** The brokers that listen at a host's address. None for a loopback address, which every process of a host shares. */
+export function brokersOnHost(cluster: Cluster, host: string): Broker[] {
+  const servers = isLoopback(host) ? [] : (serversByHost(cluster).get(host) ?? []);
+  return servers.map((server) => brokerAt(cluster, server)).filter(({ nodeId }) => nodeId !== null);
+}
+
 export function otherSide<Other>(side: Side | Other): Side | Other {
   return side === 'client' ? 'server' : side === 'server' ? 'client' : side;
 }

@@ -1,10 +1,11 @@
-import { grouped, indexed, maxOf, sumOf } from '../../base/collections.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { elapsed, inOrder, isAfter } from '../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
+import type { AnyResource } from './resources.ts';
 import { type Topic, topicAt } from './topics.ts';
 
 /** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
@@ -54,6 +55,27 @@ export function resolvedFailure(cluster: Cluster, failure: StoredFailure): Failu
     group: groupId === null ? null : groupAt(cluster, groupId, origin.server),
     isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
   };
+}
+
+/** The resource that the response names, else the group of the request. */
+export function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | null {
+  return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
+}
+
+/** The brokers that returned the first and the latest error of each episode. */
+export function brokersOf(cluster: Cluster, failures: readonly Failure[]): Broker[] {
+  return [...new Set(failures.flatMap(({ broker, latest }) => [broker, brokerAt(cluster, latest.server)]))];
+}
+
+/** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
+export function seriesOf<Episode extends Failure>(failures: readonly Episode[]): NonEmpty<Episode>[] {
+  return grouped(inOrder([...failures]), ({ origin, code, resource, broker }) => [
+    origin.client.serial,
+    origin.apiKey,
+    code,
+    resource?.name,
+    broker.clusterId,
+  ]);
 }
 
 /**

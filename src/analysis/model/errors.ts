@@ -6,7 +6,8 @@ import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
-import { FETCH } from '../../protocol/schema/api-keys.ts';
+import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import { textLength } from './bounded.ts';
 import { originText } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -16,6 +17,20 @@ import { MESSAGE_TOO_LARGE } from './splits.ts';
 export const THROTTLED = 0;
 /** Clients retry within a second (`retry.backoff.max.ms`), so an error after a pause of this length begins a new episode. */
 export const PAUSE_MILLIS = 10_000;
+
+export const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
+/** An error that names no resource is about the broker itself in these APIs: its fetch session (KIP-227), its disks or its coordinators. */
+const perBrokerApis = apiKeysOf('Fetch', 'ShareFetch', 'DescribeLogDirs', 'ListGroups', 'ListTransactions');
+
+/** A part of a response that has no error. */
+export interface Success {
+  readonly resource: NamedResource | null;
+  readonly partition: number;
+  /** The group that the request was for. */
+  readonly group: string | null;
+  /** The size of the accepted batch; 0 for other APIs than Produce. */
+  readonly batchBytes: number;
+}
 
 export interface NamedResource {
   /** `TOPIC`, `GROUP`, `TRANSACTIONAL_ID`, `BROKER`, … */
@@ -68,9 +83,14 @@ export class Failure {
   longestSince: PacketPosition;
   /** The success after the last error; null if none was seen. */
   recovered: PacketPosition | null = null;
+  /** The request of that success. After a size error, it is the first with a batch as large as a refused one. */
+  comparableSuccess: Origin | null = null;
+  /** The longest time between two errors that had a success between them. */
+  longestRelapseMillis = 0;
+  /** The length of the latest series of errors without a success in between. */
+  runCount = 0;
   latest: Origin;
   #runSince: PacketPosition;
-  #runCount = 0;
   #failing: Set<number> | null = null;
 
   constructor(origin: Origin, code: number, resource: NamedResource | null, details: ErrorDetails) {
@@ -90,23 +110,29 @@ export class Failure {
   }
 
   failed(origin: Origin, partitions: readonly number[]): void {
+    if (this.recovered !== null) this.longestRelapseMillis = Math.max(this.longestRelapseMillis, elapsed(this.last, origin.last) || 0);
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
     if (!isAfter(this.last, origin.last)) this.latest = origin;
-    if (this.recovered !== null) [this.#runSince, this.#runCount, this.recovered] = [this.last, 0, null];
+    if (this.recovered !== null) [this.#runSince, this.runCount, this.recovered] = [this.last, 0, null];
     this.isResent = false;
+    this.comparableSuccess = null;
     this.count++;
-    this.longestCount = Math.max(this.longestCount, ++this.#runCount);
+    this.longestCount = Math.max(this.longestCount, ++this.runCount);
     const millis = elapsed(this.#runSince, origin.last);
     if (millis > this.longestMillis) [this.longestMillis, this.longestSince] = [millis, this.#runSince];
     this.#failing = new Set(partitions);
   }
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
-  recovers({ last, server }: Origin, partition: number): boolean {
-    // An error of a whole Fetch is about its session, which belongs to one broker (KIP-227).
-    if (this.resource === null && this.origin.apiKey === FETCH && server !== this.latest.server) return false;
+  recovers(origin: Origin, { partition, group, batchBytes }: Success): boolean {
+    if (this.resource === null && perBrokerApis.has(origin.apiKey) && origin.server !== this.latest.server) return false;
+    // Consumers of different groups may share a client id.
+    if (group !== null && this.details.group !== null && group !== this.details.group) return false;
+    const isSizeError = sizeErrors.has(this.code);
+    if (isSizeError && this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes) this.comparableSuccess ??= origin;
     if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
-    this.recovered = last;
+    this.recovered = origin.last;
+    if (!isSizeError) this.comparableSuccess = origin;
     this.#failing = null;
     return true;
   }
@@ -121,6 +147,9 @@ export class Errors extends PerClusterStore {
   readonly #past = this.list<Failure>('errors', MAX_SUMMARY_ROWS, textOf);
   /** For each client, the number of failures without a recovery, by API key. */
   readonly #open = new WeakMap<Client, Record<number, number>>();
+
+  /** For each client, the size of the smallest batch that was refused as too large. */
+  readonly #tooLargeBytes = new WeakMap<Client, number>();
 
   /** Counts one response. */
   failed(origin: Origin, code: number, resource: NamedResource | null, partitions: readonly number[], details: ErrorDetails): Failure {
@@ -143,11 +172,23 @@ export class Errors extends PerClusterStore {
     return Boolean(this.#open.get(client)?.[apiKey]);
   }
 
-  succeeded(origin: Origin, resource: NamedResource | null, partition: number): void {
+  /** Whether a Produce request is large enough to hold a batch like one that was refused as too large. */
+  mayRepeatSize({ client }: Origin, requestBytes: number): boolean {
+    return requestBytes >= (this.#tooLargeBytes.get(client) ?? Number.POSITIVE_INFINITY);
+  }
+
+  refusedBatch(failure: Failure, { records, bytes }: { readonly records: number; readonly bytes: number }): void {
+    const { client } = failure.origin;
+    failure.records += records;
+    failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || bytes, bytes);
+    if (sizeErrors.has(failure.code)) this.#tooLargeBytes.set(client, Math.min(this.#tooLargeBytes.get(client) ?? bytes, bytes));
+  }
+
+  succeeded(origin: Origin, success: Success): void {
     // The principal of a connection that began before the capture is unknown, and a retry may use another connection.
     for (const principal of [origin.principal, origin.principal === null ? ANONYMOUS : null])
-      for (const failure of this.#current.get(origin.server, keyOf({ ...origin, principal }, resource, null)) ?? [])
-        if (failure.recovers(origin, partition)) this.#countOpen(origin, -1);
+      for (const failure of this.#current.get(origin.server, keyOf({ ...origin, principal }, success.resource, null)) ?? [])
+        if (failure.recovers(origin, success)) this.#countOpen(origin, -1);
   }
 
   /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */

@@ -52,15 +52,30 @@ export const errors: Reader = {
     const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
     if (throttleMillis > 0) readThrottle(exchange, throttleMillis, counts);
     const hasError = firstError(response) !== NO_ENTRY;
-    if (hasError || counts.errors.isFailing(origin)) readResults(exchange, response, hasError, cluster, counts);
+    const mayRecover =
+      counts.errors.isFailing(origin) ||
+      (origin.apiKey === PRODUCE && counts.errors.mayRepeatSize(origin, decoded.exchange.request?.size ?? 0));
+    if (hasError || mayRecover) readResults(exchange, response, hasError, cluster, counts);
   },
 };
 
 function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster, counts: CountingStores): void {
   const { results } = mentionsOf(response);
-  for (const { code, resource, partition } of results) if (code === 0) counts.errors.succeeded(exchange.origin, resource, partition);
+  const { origin, request } = exchange;
   const failed = results.filter(({ code }) => code !== 0);
-  if (hasError) readErrors(exchange, response, failed, cluster, counts);
+  // A response can have both outcomes for one key, as DescribeLogDirs has for two directories.
+  const failedKeys = new Set(failed.map(keyOf));
+  const batches = origin.apiKey === PRODUCE ? producedBatches(exchange) : null;
+  const group = (request as AnyRequest | null)?.groupId ?? null;
+  for (const result of results) {
+    const [{ resource, partition }, key] = [result, keyOf(result)];
+    if (!failedKeys.has(key)) counts.errors.succeeded(origin, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
+  }
+  if (hasError) readErrors(exchange, response, failed, batches, cluster, counts);
+}
+
+function keyOf({ partition, resource }: Result) {
+  return `${partition} ${resource?.name}` as const;
 }
 
 function readThrottle({ origin }: ReadExchange, millis: number, counts: CountingStores): void {
@@ -71,13 +86,19 @@ function readThrottle({ origin }: ReadExchange, millis: number, counts: Counting
   failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
 }
 
-function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster, counts: CountingStores): void {
+function readErrors(
+  exchange: ReadExchange,
+  response: Decoded,
+  results: readonly Result[],
+  batches: ReturnType<typeof producedBatches> | null,
+  cluster: Cluster,
+  counts: CountingStores,
+): void {
   const { origin, decoded } = exchange;
   const { apiKey } = origin;
   const statistics = counts.requests.ofApi(apiKey);
   statistics.errors++;
   if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
-  const batches = apiKey === PRODUCE ? producedBatches(exchange) : null;
   let isFirst = true;
   for (const alike of indexed(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
@@ -93,10 +114,7 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
       const failure = counts.errors.failed(origin, code, resource, partitions, message === null ? asked : { ...asked, message });
       if (isFirst) failure.firstInResponses++;
       isFirst = false;
-      for (const batch of partitions.flatMap((partition) => batches?.get(`${partition} ${resource?.name}`) ?? [])) {
-        failure.records += batch.records;
-        failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || batch.bytes, batch.bytes);
-      }
+      for (const batch of same.flatMap((result) => batches?.get(keyOf(result)) ?? [])) counts.errors.refusedBatch(failure, batch);
     }
   }
 }

@@ -193,6 +193,7 @@ export const summaryOptions = {
   rows: rowsOption<SummaryRow['type']>([
     'capture',
     'finding',
+    'failure',
     'api',
     'client',
     'refusal',

@@ -1,8 +1,9 @@
 import { grouped, unique } from '../../base/collections.ts';
 import { countText } from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
+import { OTHER_FAILURES } from '../../contract/description.ts';
 import { resourceText } from '../../contract/resource-text.ts';
-import type { BelowKafka4Row, ExposureRow, NotKafkaRow, RefusalRow, UnsupportedRow } from '../../contract/rows.ts';
+import type { BelowKafka4Row, ExposureRow, FailureRow, NotKafkaRow, RefusalRow, UnsupportedRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import { listText, senderText } from './row-words.ts';
 import type { Cell, Table } from './table.ts';
@@ -10,6 +11,17 @@ import { type ColumnOf, tableOf } from './table-of.ts';
 
 const TIMES = { heading: 'count', isNumber: true };
 const FIRST_PACKET = { heading: 'first packet', isNumber: true };
+
+/** The errors and failed connection attempts that no finding reports. */
+export function failureTable(rows: readonly FailureRow[], cells: Cells): Table {
+  return {
+    title: OTHER_FAILURES,
+    columns: [{ heading: '' }, { heading: '' }],
+    prose: true,
+    footers: cells.showFirst(rows.filter(({ errorName }) => errorName !== null)),
+    rows: rows.map((row) => [cells.notable(cells.times.clockRange(row)), cells.plain(row.text)]),
+  };
+}
 
 /** DescribeConfigs errors by client and resource, with the missing ACL or another hint. */
 export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { many } from '../../base/text/quantities.ts';
-import type { OverviewFinding } from '../../contract/overview.ts';
+import { OTHER_FAILURES } from '../../contract/description.ts';
+import { type OverviewFailure, type OverviewFinding, unlinked } from '../../contract/overview.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
 import { usePage, withSymptoms } from '../context.ts';
@@ -31,10 +32,10 @@ export function Findings() {
     report.caveats.length + lossTexts(lost).length + undecryptedCount(report.record) === 0 && !report.findings.some(isCaptureIncomplete);
   return (
     <section id="findings" aria-label="Findings">
-      {problems === 0 && (
+      {problems === 0 && !(isComplete && report.failures.length > 0) && (
         <p class={isComplete ? 'verdict complete' : 'verdict'}>
           {isComplete
-            ? 'No known fault found in this capture. Other faults are possible: look at the topic, group or client that you care about.'
+            ? 'No check for a known fault found a problem. That does not mean that all is well: look at the topic, group or client that you care about.'
             : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}
@@ -45,7 +46,39 @@ export function Findings() {
           <FindingList findings={folded} />
         </details>
       )}
+      {report.failures.length > 0 && <Failures />}
     </section>
+  );
+}
+
+function Failures() {
+  const { failures } = usePage().report;
+  const list = (part: readonly OverviewFailure[]) => (
+    <ul class="findings">
+      {part.map(({ text, span, at }) => (
+        <li key={unlinked(text)}>
+          <p class="details">
+            <Linked text={text} />
+          </p>
+          <p class="facts">
+            {span && <span>{spanText(span)}</span>}
+            <EvidenceLink at={at} />
+          </p>
+        </li>
+      ))}
+    </ul>
+  );
+  return (
+    <>
+      <p class="verdict">{OTHER_FAILURES}</p>
+      {list(failures.slice(0, SHOWN_CAUSES))}
+      {failures.length > SHOWN_CAUSES && (
+        <details>
+          <summary>Also {many(failures.length - SHOWN_CAUSES, 'more failure')}</summary>
+          {list(failures.slice(SHOWN_CAUSES))}
+        </details>
+      )}
+    </>
   );
 }
 

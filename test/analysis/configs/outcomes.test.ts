@@ -86,7 +86,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'failures that ended before the undo',
     [ops(limit(2, '2048'), limit(9, null)), connectionFrom('shop', [write(1), write(3, 10), write(4)])],
-    /Later requests succeeded\. Client "ops" overwrote the change 7 s later/,
+    /a comparable request succeeded 1 s later\. Client "ops" overwrote the change 7 s later/,
     /lasted until/,
   ],
   [

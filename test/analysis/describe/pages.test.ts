@@ -37,7 +37,7 @@ test.serial('a value that was set after the last response is marked, and --until
   t.regex(textOf(await page(t, ORDERS, { script }), 'Configs'), /retention\.ms 2000 \(2 s\) set on the topic, not read back/);
   const earlier = await page(t, [...ORDERS, '--until', '+3s'], { script });
   t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic How long/);
-  t.regex(earlier, /^No known faults, unusual errors, admin changes, writes or reads were seen\. Other faults\smay\sshow\sbelow\.$/m);
+  t.regex(earlier, /^Findings +none, but only known faults are checked.*\nNo unusual errors, admin changes, writes or reads were seen\.$/m);
 });
 
 test.serial('NDJSON has a lastValue row for each resource and key', async (t) => {
@@ -223,7 +223,7 @@ test.serial("the request before a close is compared with the client's other requ
     );
   t.regex(
     await errors(30_000),
-    /closed 1 connection, .* after Produce v9 with acks=0\. That request had 30 kB; 2 other such requests averaged 2\.1 kB\./,
+    /closed 1 connection, .* after Produce v9 with acks=0\. That request had 30 kB; the other 2 Produce requests averaged 2\.1 kB\./,
   );
   t.notRegex(await errors(2100), /request had/);
 });

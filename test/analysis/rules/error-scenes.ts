@@ -117,7 +117,7 @@ export const errorScenes: readonly Scene[] = [
       'problem: Produce failed twice after max.message.bytes of topic "orders" was changed | ' +
       'Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (a resent record counts each time). Later requests succeeded. ' +
+      'The cluster refused up to 4 records (a resent record counts each time). The errors stopped, and a comparable request succeeded 4 s later. ' +
       'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
@@ -130,7 +130,7 @@ export const errorScenes: readonly Scene[] = [
       'problem: Produce failed twice after message.max.bytes of all brokers was set | ' +
       'Client "ops" set message.max.bytes of all brokers to 1 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (a resent record counts each time). Later requests succeeded. ' +
+      'The cluster refused up to 4 records (a resent record counts each time). The errors stopped, and a comparable request succeeded 4 s later. ' +
       'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
@@ -324,7 +324,7 @@ export const errorScenes: readonly Scene[] = [
     about: 'a retry that succeeds is no problem',
     trigger: [shop(write(1, TOO_FEW_REPLICAS), write(2))],
     script:
-      'notice: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written. Later requests succeeded.',
+      'notice: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written. The errors stopped, and a comparable request succeeded 1 s later.',
     nearMiss: [shop(write(2))],
   },
   {

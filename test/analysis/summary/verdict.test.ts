@@ -14,7 +14,7 @@ const cases: readonly (readonly [about: string, connection: ScriptedConnection, 
   [
     'does not read as healthy, and points to describe',
     connectionFrom('app', [write(1)]),
-    /Other faults are possible.*\n.*--group or --client-id.* kafka-dissect describe --topic NAME \S+\.pcap\n/,
+    /That does not mean that all is well.*\n.*--group or --client-id.* kafka-dissect describe --topic NAME \S+\.pcap\n/,
   ],
   [
     'lists no client that only closed its connection',
@@ -42,5 +42,5 @@ for (const [about, connection, says] of cases) {
 
 test('a summary without findings counts the topics that its tables name', async (t) => {
   const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(connectionFrom('ops', [createTopic(1)])))]);
-  t.regex(stdout, /No known fault found \(1 request, 1 topic,/);
+  t.regex(stdout, /No check for a known fault matched \(1 request, 1 topic,/);
 });

@@ -1,5 +1,6 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
-import { inOrder } from '../../../origin/instants.ts';
+import { elapsed, inOrder } from '../../../origin/instants.ts';
+import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import {
   apiKeysOf,
   DESCRIBE_CONFIGS,
@@ -12,7 +13,7 @@ import {
 import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
-import { type Failure, failuresOf } from '../../entities/failures.ts';
+import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
@@ -60,6 +61,15 @@ const outageErrors = errorCodesOf(
 /** The rules about consumers report these. */
 const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
 const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID_NOT_FOUND')]);
+/** A producer recovers from these only by resending earlier batches or by taking a new epoch (KIP-360). Some libraries give up instead. */
+const sequenceErrors = errorCodesOf('OUT_OF_ORDER_SEQUENCE_NUMBER', 'UNKNOWN_PRODUCER_ID');
+/** A client goes on after these, but at a price: it loses its partitions, skips or rereads records, or sends all its partitions again. */
+const costlyErrors = errorCodesOf(
+  ...['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH'],
+  ...['OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND'],
+);
+/** A healthy producer gets this whenever it begins a transaction before the markers of its previous one are written. */
+const waitErrors = errorCodesOf('CONCURRENT_TRANSACTIONS');
 /** The APIs that producers and consumers need in order to work. */
 export const dataPathApis = apiKeysOf(
   ...[
@@ -87,12 +97,12 @@ export interface ReportableError {
   readonly cause: CausingChange | Outage | Timeouts | undefined;
 }
 
-/** All failures except routine ones, sorted by time. */
+/** The failures that are worth a finding, sorted by time. */
 export const reportedErrors = derived((cluster): ReportableError[] =>
   inOrder([...failuresOf(cluster)]).flatMap((failure) => {
     const causingChange = causingChanges(cluster).get(failure);
     const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictInContext(cluster, failure) : 'harmful';
-    if (verdict === 'routine' || (causingChange === undefined && isForAwaitedInternalTopic(cluster, failure))) return [];
+    if (verdict === 'minor' || (causingChange === undefined && isForAwaitedInternalTopic(cluster, failure))) return [];
     return {
       failure,
       family: familyOf(failure),
@@ -102,22 +112,60 @@ export const reportedErrors = derived((cluster): ReportableError[] =>
   }),
 );
 
-type Verdict = 'routine' | 'notable' | 'harmful';
+/**
+ * The only failures that `summary` and the pages don't list: the client's retry soon succeeded, and the error didn't go on. Codes that
+ * are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isRoutineError`).
+ */
+export const routineFailures = derived((cluster): ReadonlySet<Failure> => {
+  const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
+  const series = seriesOf(failuresOf(cluster).filter((failure) => !reported.has(failure)));
+  const isExpected = (failure: Failure) => waitErrors.has(failure.code) || isForAwaitedInternalTopic(cluster, failure);
+  return new Set(
+    series.flatMap((episodes) => episodes.filter((each) => isExpected(each) || (episodes.length < LASTING.count && endedSoon(each)))),
+  );
+});
+
+function endedSoon({ code, first, recovered }: Failure): boolean {
+  return !costlyErrors.has(code) && recovered !== null && !(elapsed(first, recovered) > RECOVERY_MILLIS);
+}
+
+/** Whether a producer can't retry a Produce that failed, or didn't although the capture went on. */
+export function isFatalToProducer(cluster: Cluster, failure: Failure): boolean {
+  const { origin, code, recovered, last, topic } = failure;
+  if (origin.apiKey !== PRODUCE || recovered !== null) return false;
+  if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
+  // If another error came with it, the producer may have retried at a new leader that isn't captured.
+  const isAccompanied = (produceFailures(cluster).get(origin.client) ?? []).some(
+    (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
+  );
+  return !isAccompanied && elapsed(last, cluster.capture.end) >= LASTING.unendedMillis;
+}
+
+const produceFailures = derived((cluster) =>
+  indexed(
+    failuresOf(cluster).filter(({ origin, code }) => origin.apiKey === PRODUCE && code !== THROTTLED),
+    ({ origin }) => origin.client,
+  ),
+);
+
+/** A `minor` error gets no finding of its own. */
+type Verdict = 'minor' | 'notable' | 'harmful';
 
 function verdictInContext(cluster: Cluster, failure: Failure): Verdict {
   // The rule `clients-fenced` reports these.
-  if ([failure.origin, failure.latest].every((origin) => cluster.exclusiveIds.repeatedCommits.has(origin))) return 'routine';
+  if ([failure.origin, failure.latest].every((origin) => cluster.exclusiveIds.repeatedCommits.has(origin))) return 'minor';
+  if (sequenceErrors.has(failure.code) && isFatalToProducer(cluster, failure)) return 'harmful';
   const verdict = verdictOn(failure);
-  return verdict === 'routine' && isAfterSessionTimeout(cluster, failure) ? 'notable' : verdict;
+  return verdict === 'minor' && isAfterSessionTimeout(cluster, failure) ? 'notable' : verdict;
 }
 
 function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): Verdict {
   const { apiKey } = origin;
   if (code === THROTTLED) return 'notable';
-  if (apiKey === FETCH && fetchErrors.has(code)) return 'routine';
+  if (apiKey === FETCH && fetchErrors.has(code)) return 'minor';
   const isAboutConfigs = apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey);
   // A mistyped name, or a check whether something exists.
-  if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || longestCount >= LASTING.count ? 'notable' : 'routine';
+  if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || longestCount >= LASTING.count ? 'notable' : 'minor';
   const isRepeated = longestCount >= LASTING.count;
   // Brokers retry all their requests to each other, until a session or an election has timed out.
   const isInternal =
@@ -129,7 +177,7 @@ function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Fai
   const millis = !canWait ? LASTING.unendedMillis : apiKey === PRODUCE ? LASTING.recordsMillis : LASTING.endedMillis;
   if (isRepeated && longestMillis >= millis) return 'harmful';
   if (unhealthyClusterErrors.has(code) || isAboutConfigs) return recovered === null ? failed : 'notable';
-  return isRepeated && recovered === null && notFoundErrors.has(code) ? 'notable' : 'routine';
+  return isRepeated && recovered === null && notFoundErrors.has(code) ? 'notable' : 'minor';
 }
 
 function familyOf({ code, origin: { apiKey } }: Failure): ReportableError['family'] {
@@ -139,7 +187,7 @@ function familyOf({ code, origin: { apiKey } }: Failure): ReportableError['famil
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
-function outageBehindFailure(cluster: Cluster, { code, origin, topic, first, longestSince }: Failure): Outage | undefined {
+export function outageBehindFailure(cluster: Cluster, { code, origin, topic, first, longestSince }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
   const isAffected = (outage: Outage) => topic === null || !recordApis.has(origin.apiKey) || mayHost(outage, topic);
   return [longestSince, first, origin.first].map((at) => outageAt(cluster, origin.server, at, isAffected)).find(Boolean);

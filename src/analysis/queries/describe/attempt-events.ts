@@ -1,10 +1,12 @@
-import { countWhile, grouped, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { countWhile, grouped, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { Client } from '../../../origin/origin.ts';
 import { brokerAt, isController } from '../../entities/brokers.ts';
-import { type Connection, isForKafka, isProxyHeader, isTls, resolved } from '../../entities/connections.ts';
+import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
+import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
+import { failedConnections } from '../../inference/connections/failed-attempts.ts';
 import type { Event } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
 import { concerning, type Subjects, soleClient } from './subjects.ts';
@@ -23,16 +25,14 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   const isOfOtherProcess = (each: Connection) =>
     subjects.brokers.length === 0 &&
     (isController(cluster, brokerAt(cluster, each.server)) || (wasIdle(each) && each.outcome === 'closed-by-client'));
+  const isOwn = (each: Connection) =>
+    failedConnections(cluster).has(each)
+      ? isConcerned({ hosts: [each.host], brokers: [each.broker, ...brokersOnHost(cluster, each.host)] })
+      : isForKafka(cluster, each.server) && isConcerned({ hosts: [each.host], brokers: [each.broker] });
   const failed = facts.connections
+    .filter(isOwn)
     .map((each): Connection => (isIgnored(each) ? { ...each, outcome: 'unanswered' } : each))
-    .filter(
-      (each) =>
-        facts.clientOf(each) === null &&
-        isFailed(each) &&
-        !isOfOtherProcess(each) &&
-        isForKafka(cluster, each.server) &&
-        isConcerned({ hosts: [each.host], brokers: [brokerAt(cluster, each.server)] }),
-    );
+    .filter((each) => facts.clientOf(each) === null && isFailed(each) && !isOfOtherProcess(each));
   const own = new Set(subjects.clients);
   const isShared = (host: string) =>
     own.size > 0 && [...cluster.profiles.all()].some(({ client }) => client.host === host && !own.has(client));
@@ -42,10 +42,9 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
       weight: alike.length / 2,
       text: () => {
         const hosts = unique(alike, ({ host }) => host);
-        const which = message`${say.counted(alike.length, 'connection')} from ${say.listed(hosts.map(say.host))} to ${say.listener(cluster, alike[0].server)}`;
         return [
-          message`${which}: ${outcomeText(alike)}`,
-          unlistedSentence(facts, alike[0]),
+          attemptsSentence(cluster, alike),
+          brokerHostSentence(cluster, alike) || unlistedSentence(facts, alike[0]),
           nextConnectionSentence(facts, soleClient(subjects), alike),
           hosts.some(isShared) && plain('other clients run on that host too, and may have opened these connections'),
         ];
@@ -76,30 +75,6 @@ function unlistedSentence({ brokers }: PageFacts, { broker }: Connection): Messa
   if (broker.nodeId !== null || listed.length === 0 || listed.some(({ servers }) => servers.length === 0)) return false;
   const addresses = listed.flatMap(({ servers }) => servers.map(say.server));
   return message`that address is not one of the brokers that Metadata listed (${say.listed(addresses)}); clients get such an address from bootstrap.servers or from earlier Metadata`;
-}
-
-const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes === 0 && attempts === 0;
-
-function beginningOf(connection: Connection): string {
-  const { clientBytes, clientFirstBytes: bytes } = connection;
-  if (clientBytes === 0) return wasIdle(connection) ? 'after being idle since the start of the capture' : 'before the client sent anything';
-  return isProxyHeader(bytes)
-    ? 'after a PROXY protocol header'
-    : isTls(bytes)
-      ? 'after a TLS ClientHello'
-      : 'without a readable Kafka request';
-}
-
-function outcomeText(alike: NonEmpty<Connection>): Message {
-  const [{ outcome }] = alike;
-  if (outcome === 'refused') return plain('refused');
-  if (outcome === 'unanswered')
-    return message`no answer to ${say.counted(
-      sumOf(alike, ({ attempts }) => attempts),
-      'SYN',
-    )}`;
-  const [verb, , closer] = outcome.split('-');
-  return plain(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`);
 }
 
 export function tlsAlerts({ cluster, scope }: PageFacts, subjects: Subjects): Event[] {

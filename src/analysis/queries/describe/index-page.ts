@@ -15,7 +15,7 @@ import { absenceOf, isOutOfSight } from './group-sections.ts';
 import { leadershipSection } from './load-sections.ts';
 import type { PageFacts } from './page-facts.ts';
 import { lagColumns, lagOver } from './partition-offsets.ts';
-import { errorSection, findingSection } from './problem-sections.ts';
+import { errorSection, findingSection, otherFailureSection } from './problem-sections.ts';
 import { count, quantityColumn } from './quantity.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { busiestClient, clientSection, volumeColumns } from './request-sections.ts';
@@ -35,10 +35,11 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const counts = Object.entries({ topic: topics, group: groups, client: clients, ...servers }).filter(([, all]) => all.length > 0);
   // With --key, or for a resource that has nothing but configs, the question is about configs alone.
   const isOfConfigs = facts.options.hasKey !== null || (isChosen && counts.length === 0);
-  const errors = isOfConfigs ? null : errorSection(facts, subjects);
   const introduction = say.joined(', ', ...counts.map(([noun, all]) => say.counted(all.length, noun)));
   const sections = [
-    ...(errors ? [findingSection(facts, isChosen ? subjects : null), isChosen ? errors : errorNote(errors)] : []),
+    ...(isOfConfigs
+      ? []
+      : [findingSection(facts, isChosen ? subjects : null), isChosen ? errorSection(facts, subjects) : otherFailureSection(facts)]),
     ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];
@@ -71,13 +72,6 @@ function subjectSections(facts: PageFacts, { topics, groups, clients, brokers }:
     brokerSection(facts, brokers),
     leadershipSection(facts, brokers),
   ];
-}
-
-/** An overview leaves out the errors, since its findings have the important ones. */
-function errorNote(errors: Section): Section {
-  const { title, rows = [] } = errors;
-  if (rows.length === 0) return errors;
-  return { title, note: plain('some were seen; the pages of clients and brokers list them') };
 }
 
 function clusterColumn<Item extends { readonly clusterId: string | null }>({ cluster }: PageFacts): Column<Item> | false {

@@ -1,21 +1,21 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import type { Section } from '../../../contract/description.ts';
+import { OTHER_FAILURES, type Section } from '../../../contract/description.ts';
 import { isSecurityRisk } from '../../../contract/findings.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import { FETCH } from '../../../protocol/schema/api-keys.ts';
-import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { countResponses, type Failure, type FailurePart } from '../../entities/failures.ts';
+import { spanOf } from '../../../origin/instants.ts';
+import { brokersOf, countResponses, type Failure, type FailurePart } from '../../entities/failures.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage, explainRefusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { recordsMessage } from '../../findings/wording/records.ts';
+import { outcomeSentence } from '../../findings/wording/recoveries.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
-import { dataPathApis, reportedErrors } from '../../inference/requests/triage.ts';
+import { reportedErrors, routineFailures } from '../../inference/requests/triage.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Found, foldedFindings } from '../findings.ts';
+import { otherFailures } from '../other-failures.ts';
 import { failedAttempts, tlsAlerts } from './attempt-events.ts';
 import { closeEvents } from './close-events.ts';
 import { type Event, eventSection } from './events.ts';
@@ -24,9 +24,6 @@ import type { PageFacts } from './page-facts.ts';
 import { contextOf } from './request-context.ts';
 import { concerning, type Mentioned, NO_SUBJECTS, type Subjects, soleClient } from './subjects.ts';
 import { table } from './table.ts';
-
-/** A consumer recovers from these by itself, but at a price: it skips or rereads records, or sends all its partitions again. */
-const costlyFetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND');
 
 /** The topics or brokers whose users are all affected by a finding, whether it names them or not. */
 function affectedIn({ rule: { code }, finding: { about } }: Linked): Mentioned {
@@ -57,7 +54,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
   const found = foldedFindings(findingsAbout(facts, subjects, used), facts.scope, facts.options.packets).filter(isListed);
-  if (found.length === 0) return { title: 'Findings', absent: 'known faults', note: plain('Other faults may show below.') };
+  if (found.length === 0) return { title: 'Findings', note: plain('none, but only known faults are checked: others may show below') };
   const timeOf = ({ linked: { finding } }: Found) =>
     finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
   const isProblem = ({ row }: Found) => row.severity === 'problem' && !isSecurityRisk(row);
@@ -78,14 +75,19 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
   );
 }
 
+/** For an overview: the errors and failed connection attempts that its findings don't report. */
+export function otherFailureSection(facts: PageFacts): Section {
+  const events = otherFailures(facts.scope, facts.findings).map((each) => ({ ...each, weight: each.count }));
+  return events.length === 0 ? { title: OTHER_FAILURES } : eventSection(facts, OTHER_FAILURES, events);
+}
+
 export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const isConcerned = concerning(subjects);
   const reported = new Map(reportedErrors(facts.cluster).map(({ failure, isHarmful }) => [failure, isHarmful]));
   const own = (subjects.brokers.length > 0 ? facts.failuresByServer : facts.failures).filter(({ topic, group, broker, origin }) =>
     isConcerned({ topics: [topic], groups: [group], brokers: [broker], clients: [origin.client] }),
   );
-  const isShown = ({ episode, origin, code }: FailurePart) =>
-    reported.has(episode) || (origin.apiKey === FETCH && costlyFetchErrors.has(code));
+  const isShown = ({ episode }: FailurePart) => !routineFailures(facts.cluster).has(episode);
   const kinds = grouped(own.filter(isShown), ({ code, origin, details: { login, message: text } }) => [
     code,
     origin.apiKey,
@@ -106,7 +108,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const title = 'Errors and closed connections';
   // The model keeps no failure for an error that is a normal step of the protocol.
   if (events.length + routine.length === 0) return { title, absent: 'unusual errors' };
-  const note = message`${events.length > 0 ? 'not listed, since usually routine' : 'only errors that are usually routine'}: ${say.joined(', ', ...routine)}`;
+  const note = message`${events.length > 0 ? 'not listed, since a retry soon succeeded' : 'only errors whose retry soon succeeded'}: ${say.joined(', ', ...routine)}`;
   return eventSection(facts, title, events, routine.length > 0 ? note : undefined);
 }
 
@@ -139,7 +141,7 @@ function throttleSentence(subjects: Subjects, failures: NonEmpty<Failure>): Mess
   return message`${responses}${recipients(subjects, failures)} had a throttle time, of up to ${longest}`;
 }
 
-function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
+function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
   const [first] = failures;
   const { code, origin, details } = first;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
@@ -147,6 +149,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
   const resources = [...(topics.length > 0 ? [say.topics(topics)] : []), ...others];
   const version = details.apiVersion === null ? [] : message` v${details.apiVersion}`;
   const what = message`${say.error(code)} for ${say.api(origin.apiKey)}${version}${resources.length > 0 ? message` of ${say.listed(resources)}` : ''}`;
+  const from = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(cluster, failures))}`;
   const records = sumOf(failures, (failure) => failure.records);
   const [acl, refusal] = [missingAcl(cluster, first), refusalOf(cluster, first)];
   const [request, ...requests] = unique(failures, (failure) => log.requests.failed.get(failure.origin.first)).filter(
@@ -157,7 +160,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
   const [explanation, hint] = [refusal && explainRefusal(cluster, refusal), hintOf(cluster, first, spanOf(failures).last)];
   const probableCause = explanation?.probableCause || hint?.probableCause;
   return [
-    message`${what}: ${say.counted(countResponses(failures), 'response')}${recipients(subjects, failures)}${records > 0 ? message`, for ${recordsMessage(records, countResponses(failures))}` : ''}`,
+    message`${what}: ${say.counted(countResponses(failures), 'response')}${from}${recipients(subjects, failures)}${records > 0 ? message`, for ${recordsMessage(records, countResponses(failures))}` : ''}`,
     messages.length > 0 && message`the broker said ${say.listed(messages)}`,
     ...loginSentences(cluster, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
@@ -166,7 +169,7 @@ function errorSentences({ cluster, details: log }: PageFacts, subjects: Subjects
     hint?.sentence,
     probableCause && message`probably ${probableCause}`,
     ...(request ? contextOf(cluster, [request, ...requests], 'errors') : []),
-    recoverySentence(failures),
+    outcomeSentence(cluster, failures, end),
   ];
 }
 
@@ -180,23 +183,4 @@ function loginSentences({ logins }: PageFacts['cluster'], { details: { login, ha
     accepted &&
       message`${say.client(accepted.origin.client)}${software} logged in as that user by ${typed('text', accepted.mechanism ?? '?', accepted.mechanism ?? '?')}`,
   ];
-}
-
-/** Admin requests aren't repeated until they succeed, so there the lack of a success says nothing. */
-function recoverySentence(failures: NonEmpty<Failure>): Message | false {
-  if (failures.every(({ isResent }) => isResent)) return plain('the producer sent the records again in smaller batches');
-  // An earlier episode of the same error has no recovery of its own.
-  const latest = grouped(failures, ({ origin, resource }) => [origin.client.serial, resource]).map((same) =>
-    same.reduce((one, other) => (elapsed(one.last, other.last) > 0 ? other : one)),
-  );
-  const recoveries = latest.flatMap(({ recovered }) => recovered ?? []);
-  if (recoveries.length === 0)
-    return (
-      dataPathApis.has(failures[0].origin.apiKey) &&
-      message`no success was seen after ${countResponses(failures) > 1 ? 'the last one' : 'it'}`
-    );
-  if (recoveries.length < latest.length) return message`${recoveries.length} of the ${latest.length} succeeded later`;
-  const where = failures[0].topic === null ? '' : ' for the same partition';
-  const whose = unique(failures, ({ origin }) => origin.client).length === 1 ? "that client's" : "those clients'";
-  return message`${whose} next success${plain(where)} came ${say.duration(Math.max(0, elapsed(spanOf(failures).last, spanOf(recoveries).last)))} later`;
 }

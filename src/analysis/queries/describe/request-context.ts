@@ -43,8 +43,8 @@ function sizeSentence(requests: NonEmpty<SentRequest>, before: 'errors' | 'close
   const largest = maxOf(sizes, (size) => size);
   if (largest < MIN_LARGE_BYTES || largest < mean * UNUSUAL_FACTOR) return false;
   const which = count === 1 ? 'that request' : sizes.length < count ? 'the first request' : 'each of these requests';
-  const rest =
-    before === 'errors' ? message`${say.counted(others, 'such request')} without an error` : say.counted(others, 'other such request');
+  const ofApi = message`${say.number(others)} ${say.api(requests[0].call.apiKey)} ${say.plural(others, 'request')}`;
+  const rest = before === 'errors' ? message`the ${ofApi} without an error` : message`the other ${ofApi}`;
   return say.joined('; ', message`${which} had ${range(sizes, amount)}`, others > 0 && message`${rest} averaged ${amount(mean)}`);
 }
 

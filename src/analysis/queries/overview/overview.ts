@@ -4,7 +4,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import { hostOf } from '../../../contract/address.ts';
 import { withoutNormalEnd } from '../../../contract/normal-end.ts';
-import type { Chart, ClientTraits, Overview } from '../../../contract/overview.ts';
+import type { Chart, ClientTraits, Overview, OverviewFailure } from '../../../contract/overview.ts';
 import { traitsText, unusualFirst } from '../../../contract/profile-words.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { PacketNames } from '../../../origin/instants.ts';
@@ -15,8 +15,9 @@ import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';
 import { findingsIn } from '../findings.ts';
+import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
 import { profileRows } from '../profiles/profiles.ts';
-import { Axis } from './axis.ts';
+import { Axis, millisOf } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
 import { configLanes, marksOf } from './changes.ts';
 import { OTHERS_LABEL, OverviewContext, type OverviewOptions } from './context.ts';
@@ -39,6 +40,7 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
   return {
     edges: context.axis.millis,
     findings,
+    failures: context.take(otherFailures(options.scope, found), MAX_PAGE_ROWS, 'failure').map((each) => failureOf(context, each)),
     marks: marksOf(context, findings),
     configs: configLanes(context),
     brokers: brokerLanes(context, activity),
@@ -56,6 +58,16 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
     clients: clientTraits(context, options),
     topicNames: topicNames(context),
     omitted: context.omitted,
+  };
+}
+
+function failureOf(context: OverviewContext, failure: OtherFailure): OverviewFailure {
+  const { first, last, error } = failure;
+  const [start, end] = [millisOf(first), millisOf(last)];
+  return {
+    text: context.linked(failureText(failure)),
+    at: error && { capture: first.capture, number: first.number },
+    span: start === null || end === null ? null : { start, end },
   };
 }
 

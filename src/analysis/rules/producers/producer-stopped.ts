@@ -2,13 +2,11 @@ import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../../origin/timings.ts';
-import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
-import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import { reportedErrors } from '../../inference/requests/triage.ts';
+import { isFatalToProducer, reportedErrors } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
@@ -20,7 +18,7 @@ export const producerStopped: Rule = {
   code: 'producer-stopped',
   docs: {
     title: 'Producer stopped after an error',
-    what: 'A producer that had been writing steadily got an error that is not retriable. After that it sent nothing more to the topic.',
+    what: 'A producer that had been writing steadily got an error that is not retriable, or that some libraries treat as fatal. After that it sent nothing more to the topic.',
     routineWhen: 'The producer was shut down, or another instance took over.',
     action: "Read the application's log. After one fatal error, some clients fail every send until they are restarted.",
   },
@@ -60,7 +58,7 @@ function* silencesAfterErrors(cluster: Cluster) {
   // After a retriable error the producer may continue at a broker that isn't captured, so only other errors count.
   const failures = reportedErrors(cluster)
     .map(({ failure }) => failure)
-    .filter(({ origin, code, recovered }) => origin.apiKey === PRODUCE && !recovered && errorFacts(PRODUCE, code).kind === 'failure');
+    .filter((failure) => isFatalToProducer(cluster, failure));
   if (failures.length === 0) return;
   const hosts = new Set(failures.map(({ origin }) => origin.client.host));
   const flows = flowsOf(cluster).filter(({ role, origin }) => role === 'producer' && hosts.has(origin.client.host));

@@ -19,6 +19,7 @@ import {
   resourceOfOperation,
 } from '../../findings/wording/operations.ts';
 import { namesInQuotas } from '../../findings/wording/quota-sentences.ts';
+import { successSentence } from '../../findings/wording/recoveries.ts';
 import { resourcesOf } from '../../findings/wording/resources.ts';
 import { areRestored } from '../../inference/configs/outcomes.ts';
 import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
@@ -27,7 +28,7 @@ import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { PAUSE_MILLIS } from '../../model/errors.ts';
-import { type ErrorSummary, effectSentence, harmOf, recoverySentence, refusedRecordsSentence, summarize } from './shared/error-findings.ts';
+import { type ErrorSummary, effectSentence, harmOf, refusedRecordsSentence, summarize } from './shared/error-findings.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',
@@ -60,7 +61,7 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
       ...text,
       message`then ${effectSentence(summary)}`,
       refusedRecordsSentence(summary),
-      fix ? fixSentence(fix, causingChange) : recoverySentence(summary),
+      fix ? fixSentence(fix, causingChange) : successSentence(cluster, summary.failures),
       ...outcome.text,
     ],
     probableCause: doubt ? message`the change caused this, although ${doubt}` : probableCause,

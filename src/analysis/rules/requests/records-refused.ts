@@ -2,21 +2,21 @@ import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { unacknowledgedWrites } from '../../entities/producers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
+import { successSentence } from '../../findings/wording/recoveries.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { oversizedProduces } from '../../inference/connections/oversized-produces.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { type ErrorSummary, errorFinding, recoverySentence, refusalFields, summarize } from './shared/error-findings.ts';
+import { sizeErrors } from '../../model/errors.ts';
+import { type ErrorSummary, errorFinding, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
-const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
 /** A broker closes the connection as soon as the append has failed (`KafkaApis.handleProduceRequest`). */
 const CLOSE_MILLIS = 1000;
 
@@ -46,7 +46,13 @@ function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
     sizes.length > 0 && message`the smallest refused batch had ${say.bytes(sizes.reduce((one, other) => Math.min(one, other)))}`;
   return errorFinding(summary, {
     title: titleOf(summary),
-    ...refusalFields(summary, hintOf(cluster, failure, last), smallest, recoverySentence(summary), ...peerSentences(cluster, summary)),
+    ...refusalFields(
+      summary,
+      hintOf(cluster, failure, last),
+      smallest,
+      successSentence(cluster, summary.failures),
+      ...peerSentences(cluster, summary),
+    ),
   });
 }
 

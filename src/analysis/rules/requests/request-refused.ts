@@ -4,10 +4,11 @@ import type { Failure } from '../../entities/failures.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
+import { successSentence } from '../../findings/wording/recoveries.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { type ErrorSummary, errorFinding, recoverySentence, refusalFields, summarize } from './shared/error-findings.ts';
+import { type ErrorSummary, errorFinding, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
 /**
@@ -64,7 +65,7 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   return errorFinding(summary, {
     title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(responses)}`,
-    ...refusalFields(summary, hint, recoverySentence(summary), ...peerSentences(cluster, summary)),
+    ...refusalFields(summary, hint, successSentence(cluster, summary.failures), ...peerSentences(cluster, summary)),
     about: { configKeys: hint?.configKeys ?? [] },
     ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
     ...(resource && { resource: failure.topic ?? resource }),

@@ -3,10 +3,11 @@ import { type Message, message } from '../../../contract/message.ts';
 import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage, explainRefusal, possibleDenials, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
+import { successSentence } from '../../findings/wording/recoveries.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { errorFinding, frequencyMessage, recoverySentence, summarize } from './shared/error-findings.ts';
+import { errorFinding, frequencyMessage, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
 /** If there would be more findings than this, clients that lack the same operation on different resources share a finding. */
@@ -74,7 +75,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
       message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.listed(acls.map(aclMessage)) : 'these requests'}`,
       ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
       mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
-      recoverySentence(summary),
+      successSentence(cluster, summary.failures),
       ...peerSentences(cluster, summary),
     ],
     probableCause,

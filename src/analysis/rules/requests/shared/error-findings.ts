@@ -4,8 +4,7 @@ import { elapsed, spanOf } from '../../../../origin/instants.ts';
 import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
-import { countResponses, type Failure } from '../../../entities/failures.ts';
-import type { AnyResource } from '../../../entities/resources.ts';
+import { countResponses, type Failure, resourceOfFailure } from '../../../entities/failures.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -68,11 +67,6 @@ export function summarize(errors: NonEmpty<ReportableError>) {
     isResent: refusals.length > 0 && refusals.every(({ isResent }) => isResent),
     hasRecovered: failures.every(({ recovered }) => recovered !== null),
   };
-}
-
-/** The resource that the response names, else the group of the request. */
-function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | null {
-  return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
 }
 
 /** A finding about errors. `fields.about` adds to their resources, clients and codes. */
@@ -139,10 +133,6 @@ export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...furth
     probableCause: hint?.probableCause,
     showValuesOf: [...errorFacts(failure.origin.apiKey, failure.code).configKeys, ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
-}
-
-export function recoverySentence({ hasRecovered }: ErrorSummary): Message | null {
-  return hasRecovered ? message`later requests succeeded` : null;
 }
 
 /**

@@ -1,0 +1,49 @@
+import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { hasKafkaPort } from '../../../contract/address.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { brokersOnHost, type Connection, isProxyHeader, isTls } from '../../entities/connections.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import * as say from '../say.ts';
+
+/** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
+export function attemptsSentence(cluster: Cluster, alike: NonEmpty<Connection>): Message {
+  const hosts = unique(alike, ({ host }) => host).map(say.host);
+  return message`${say.counted(alike.length, 'connection')} from ${say.listed(hosts)} to ${say.listener(cluster, alike[0].server)}: ${outcomeText(alike)}`;
+}
+
+/** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
+export function brokerHostSentence(cluster: Cluster, alike: NonEmpty<Connection>): Message | false {
+  const [{ broker, server }] = alike;
+  const sources = unique(alike, ({ host }) => host).map((host) => brokersOnHost(cluster, host));
+  if (sources.some(({ length }) => length === 0)) return false;
+  const mayBeController = broker.nodeId === null && hasKafkaPort(server.address);
+  return say.joined(
+    ', and ',
+    message`the source is the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
+    mayBeController && plain('the destination is no known broker: it may be a controller'),
+  );
+}
+
+export const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes === 0 && attempts === 0;
+
+export function beginningOf(connection: Connection): string {
+  const { clientBytes, clientFirstBytes: bytes } = connection;
+  if (clientBytes === 0) return wasIdle(connection) ? 'after being idle since the start of the capture' : 'before the client sent anything';
+  return isProxyHeader(bytes)
+    ? 'after a PROXY protocol header'
+    : isTls(bytes)
+      ? 'after a TLS ClientHello'
+      : 'without a readable Kafka request';
+}
+
+function outcomeText(alike: NonEmpty<Connection>): Message {
+  const [{ outcome }] = alike;
+  if (outcome === 'refused') return plain('refused');
+  if (outcome === 'unanswered')
+    return message`no answer to ${say.counted(
+      sumOf(alike, ({ attempts }) => attempts),
+      'SYN',
+    )}`;
+  const [verb, , closer] = outcome.split('-');
+  return plain(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`);
+}

@@ -1,0 +1,159 @@
+// What failed in a capture, but is in no finding: errors that are not routine, and failed connection attempts. These are plain facts, and
+// name no cause.
+
+import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
+import type { FailureRow } from '../../contract/rows.ts';
+import { isoTime } from '../../contract/time.ts';
+import { elapsed, inOrder, type PacketNames, type Span, spanOf } from '../../origin/instants.ts';
+import type { Server } from '../../origin/server.ts';
+import { RECOVERY_MILLIS } from '../../origin/timings.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName, TOPIC } from '../../protocol/schema/enums.ts';
+import { errorCodesOf, errorNames } from '../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../protocol/schema/error-table.ts';
+import type { Connection } from '../entities/connections.ts';
+import { brokersOf, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
+import { sentence } from '../findings/render.ts';
+import type { Finding, Sentences } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { attemptsSentence, beginningOf, brokerHostSentence } from '../findings/wording/attempts.ts';
+import { hintOf } from '../findings/wording/hints.ts';
+import { outcomeSentence } from '../findings/wording/recoveries.ts';
+import { resourcesOf } from '../findings/wording/resources.ts';
+import { outageAt, outageConnections } from '../inference/brokers/outages.ts';
+import { failedConnections } from '../inference/connections/failed-attempts.ts';
+import { outageBehindFailure, reportedErrors, routineFailures } from '../inference/requests/triage.ts';
+import { THROTTLED } from '../model/errors.ts';
+import type { Scope } from '../scope/scope.ts';
+import type { Found } from './findings.ts';
+
+/** A broker gives these to the clients of a partition whose leader has changed. */
+const leaderErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'LEADER_NOT_AVAILABLE');
+/** If more client ids than this got the same error, they share an entry. */
+const MAX_SEPARATE_CLIENTS = 2;
+
+/** Errors with one API and code, or connection attempts with one destination and outcome. */
+export interface OtherFailure extends Span {
+  readonly error: { readonly apiKey: number; readonly code: number } | null;
+  readonly outcome: Connection['outcome'] | null;
+  readonly server: Server;
+  readonly count: number;
+  text(): Sentences;
+}
+
+/** The failures that match the filter and that none of `found` reports, the most frequent first. */
+export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailure[] {
+  return [...otherErrors(scope, found), ...otherAttempts(scope, found)].sort((one, other) => other.count - one.count);
+}
+
+function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
+  const { cluster, filteredCounts } = scope;
+  const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
+  const isCovered = errorCoverage(found);
+  const others = failurePartsOf(cluster, filteredCounts.requests.errors).filter(
+    ({ episode, code, topic }) =>
+      code !== THROTTLED &&
+      !reported.has(episode) &&
+      !routineFailures(cluster).has(episode) &&
+      (topic === null || scope.hasResource({ type: TOPIC, name: topic.name })) &&
+      outageBehindFailure(cluster, episode) === undefined &&
+      !isCovered(episode),
+  );
+  return grouped(inOrder(others), ({ origin, code, broker }) => [broker.clusterId, origin.apiKey, code])
+    .flatMap((alike) => {
+      const byClient = grouped(alike, ({ origin }) => origin.client.id);
+      return byClient.length > MAX_SEPARATE_CLIENTS ? [alike] : byClient;
+    })
+    .map((alike) => {
+      const [{ origin, code }] = alike;
+      return {
+        ...spanOf(alike),
+        error: { apiKey: origin.apiKey, code },
+        outcome: null,
+        server: origin.server,
+        count: countResponses(alike),
+        text: () => [errorSentence(scope, alike), meaningSentence(scope, alike[0]), outcomeSentence(cluster, alike, scope.span.end)],
+      };
+    });
+}
+
+/** Returns a test of whether a finding of that time names an error's code and its client or group, or the change of leader behind it. */
+function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
+  const named = found.flatMap(({ linked: { finding } }) => (finding.about.errors ?? []).map((code) => ({ code, finding })));
+  const byCode = indexed(named, ({ code }) => code);
+  const leaderChanges = found.flatMap(({ linked: { rule, finding } }) => (rule.code === 'leader-changed' ? finding : []));
+  return (failure) => {
+    const { code, topic, group, origin } = failure;
+    const hasClient = ({ about: { clients = [], groups = [] } }: Finding) =>
+      clients.some(({ id, host }) => id === origin.client.id && host === origin.client.host) || groups.some((each) => each === group);
+    const hasTopic = ({ about: { topics = [] } }: Finding) => topics.some(({ likely }) => likely === topic?.likely);
+    return (
+      (byCode.get(code) ?? []).some(({ finding }) => isDuring(finding, failure) && hasClient(finding)) ||
+      (leaderErrors.has(code) && leaderChanges.some((finding) => isDuring(finding, failure) && hasTopic(finding)))
+    );
+  };
+}
+
+function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
+  return !(elapsed(span.last, first) > RECOVERY_MILLIS || elapsed(until, span.first) > RECOVERY_MILLIS);
+}
+
+function errorSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
+  const [{ origin, code }] = alike;
+  const { count, listed } = resourcesOf(alike.flatMap((each) => [resourceOfFailure(each), each.group]).filter((each) => each !== null));
+  const clients = say.clients(unique(alike, (each) => each.origin.client));
+  const request = message`${say.api(origin.apiKey)} from ${clients}${count > 0 ? message` for ${listed}` : ''}`;
+  return message`${request} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(cluster, alike))}`;
+}
+
+function meaningSentence({ cluster }: Scope, failure: Failure): Message {
+  return hintOf(cluster, failure, failure.last)?.sentence ?? plain(errorFacts(failure.origin.apiKey, failure.code).meaning);
+}
+
+function otherAttempts(scope: Scope, found: readonly Found[]): OtherFailure[] {
+  const { cluster, filter } = scope;
+  // A connection without a request has no client id, topic or API that a filter could match.
+  if (filter !== null && !filter.isNetworkOnly) return [];
+  const byServer = indexed(
+    found.flatMap(({ linked: { finding } }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
+    ({ server }) => server,
+  );
+  const isCovered = (each: Connection) =>
+    outageConnections(cluster).has(each) ||
+    outageAt(cluster, each.server, each.first, ({ servers }) => servers.includes(each.server)) !== undefined ||
+    (byServer.get(each.server) ?? []).some(({ finding }) => finding.about.hosts?.includes(each.host) && isDuring(finding, each));
+  const others = [...failedConnections(cluster)].filter(
+    (each) => scope.hasOccurrence({ ...each, server: each.server.address }) && !isCovered(each),
+  );
+  return grouped(others, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((alike) => ({
+    ...spanOf(alike.map(({ first }) => first)),
+    error: null,
+    outcome: alike[0].outcome,
+    server: alike[0].server,
+    count: alike.length,
+    text: () => [attemptsSentence(cluster, alike), brokerHostSentence(cluster, alike)],
+  }));
+}
+
+export function failureText({ text }: OtherFailure): Message {
+  return say.joined(' ', ...text().map((words) => words && sentence(words)));
+}
+
+export function failureRow(failure: OtherFailure, packets: PacketNames): FailureRow {
+  const { error, outcome, server, count, first, last } = failure;
+  const text = failureText(failure);
+  const row: FailureRow = {
+    type: 'failure',
+    apiName: error && codeName(apiNames, error.apiKey),
+    errorName: error && codeName(errorNames, error.code),
+    outcome,
+    server: server.address,
+    count,
+    firstTime: isoTime(first),
+    lastTime: isoTime(last),
+    ...packets.ref(first),
+    text: messageText(text),
+  };
+  return withMessages(row, { text });
+}
