@@ -39,13 +39,15 @@ for (const [name, topic, section, text] of [
     t.regex(textOf(await pageOf(['--topic', topic], recording(`${name}.pcap.gz`)), section), text);
   });
 
-test.serial("-f configs gives the topic's name for a broker key that was asked for", async (t) => {
-  const { stdout } = await runInProcess(
-    ['-q', '--no-color', '--no-pager', '-f', 'configs', recording('asks-topic-for-a-broker-key.pcap.gz')],
-    { columns: 100, rows: 50 },
-  );
-  t.regex(stdout.toString().replace(/\s+/g, ' '), /log\.retention\.hours \(each a broker config, which topics call retention\.ms\)/);
-});
+for (const [where, terminal] of [
+  ['on a terminal', { columns: 200, rows: 50 }],
+  ['in a pipe', null],
+] as const)
+  test.serial(`-f configs ${where} gives the topic's name for a broker key that was asked for`, async (t) => {
+    const file = recording('asks-topic-for-a-broker-key.pcap.gz');
+    const { stdout } = await runInProcess(['-q', '--no-color', '--no-pager', '-f', 'configs', file], terminal);
+    t.regex(stdout.toString(), /log\.retention\.hours .* a broker config, which topics call retention\.ms/);
+  });
 
 const HOUR = 3_600_000;
 
