@@ -4,23 +4,27 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   linux:
-    name: All checks on Linux
+    # The short form for each change, and every check each night or on request.
+    name: Checks on Linux
     runs-on: ubuntu-24.04
     # Root in a container may capture on its own loopback, which the live tests need. Debian's Chromium is no snap.
     container:
       image: node:20-bookworm
       options: --init
-    timeout-minutes: 40
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 90 || 30 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,6 +33,9 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
       - run: .ci/run
+        if: github.event_name == 'push' || github.event_name == 'pull_request'
+      - run: .ci/run all
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
 
   main-job:
     name: Build and dissect on ${{ matrix.os }}

@@ -9,6 +9,7 @@ import type { Report } from '../../src/output/page/report.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { sameValue } from '../helpers/same-value.ts';
+import { sweep } from '../helpers/sweep.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
 import { incident, manyTopics, pageOf } from './incident.ts';
 
@@ -72,7 +73,7 @@ inBrowser(`a dropped capture gives the report that the command gives, of every c
   t.timeout(300_000);
   const { page } = await openPage(browser, emptyPath);
   await page.evaluate(inPage);
-  for (const name of readdirSync('captures').filter((file) => file.includes('.pcap') && file !== ENCRYPTED)) {
+  for (const name of sweep(readdirSync('captures').filter((file) => file.includes('.pcap') && file !== ENCRYPTED))) {
     const path = join('captures', name);
     const call = `dissectInPage(${JSON.stringify(path)}, ${JSON.stringify(readFileSync(path).toString('base64'))})`;
     const report = (await page.evaluate(call)) as Report;

@@ -8,6 +8,7 @@ import type { Segment } from '../../src/pipeline/net/segment.ts';
 import { alter, type ScriptedExchange } from '../analysis/lab.ts';
 import { type Captures, findingsIn, type Scene } from '../analysis/rules/scene.ts';
 import { fc, SEED } from '../helpers/seeded.ts';
+import { sweep } from '../helpers/sweep.ts';
 import { captureFrom, endpointsOf, segmentsIn, timeOf, withInserted, withNames, withPorts } from './rewritten.ts';
 
 /** For each capture. A run is a whole `summary`. */
@@ -93,7 +94,7 @@ function isAboutBystander({ code, text }: FindingRow): boolean {
 }
 
 const cases = [];
-for (const { name, capture } of captures) {
+for (const { name, capture } of sweep(captures)) {
   const segments = await segmentsIn(capture);
   if (segments.some(({ ipVersion }) => ipVersion === 6)) continue;
   cases.push({ name, segments, original: await findingsOf(segments), ...(await partiesOf(segments)) });

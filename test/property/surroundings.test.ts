@@ -4,6 +4,7 @@ import { METADATA } from '../../src/protocol/schema/api-keys.ts';
 import { metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { type Captures, findingsIn } from '../analysis/rules/scene.ts';
 import { scenes } from '../analysis/rules/scenes.ts';
+import { sweep } from '../helpers/sweep.ts';
 
 // How a cluster is reached, and what else is in the capture, must not change what is found in it.
 
@@ -85,7 +86,7 @@ const needsEvidence: readonly (readonly [about: string, change: keyof typeof cha
   ['the others get nothing', 'host names', 'partition-hot'],
 ];
 
-for (const { code, about, trigger } of scenes) {
+for (const { code, about, trigger } of sweep(scenes)) {
   if (!isTalks(trigger)) continue;
   test.serial(`host names, a proxy and a second cluster change no finding: ${code}: ${about}`, async (t) => {
     const original = await verdictsOf(trigger);

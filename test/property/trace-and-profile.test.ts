@@ -4,6 +4,7 @@ import test from 'ava';
 import { sumOf } from '../../src/base/collections.ts';
 import { clientHost } from '../../src/contract/step-words.ts';
 import { type ProfileRow, type StepRow, summary, trace } from '../../src/index.ts';
+import { sweep } from '../helpers/sweep.ts';
 
 // `trace` prints a client's profile above its steps, so the two must never contradict each other. Both are compared as a person reads them.
 
@@ -31,7 +32,7 @@ function recordsInSteps(steps: readonly StepRow[], apiNames: readonly string[], 
   return sumOf(texts.join(' ').match(/[\d,]+(?= records?\b)/g) ?? [], numberIn);
 }
 
-for (const path of recordings) {
+for (const path of sweep(recordings)) {
   test(`trace and the profiles agree on ${path}`, async (t) => {
     const allSteps = await trace(path);
     const profiles = (await summary(path)).filter((row) => row.type === 'profile');

@@ -3,6 +3,7 @@ import { hostOf, portOf } from '../../src/contract/address.ts';
 import { summary, traffic } from '../../src/index.ts';
 import { captureOf, metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { scenes } from '../analysis/rules/scenes.ts';
+import { sweep } from '../helpers/sweep.ts';
 
 // Two busy clusters in one capture stay apart, however alike they are. Each scene is read beside its twin: a copy with other addresses,
 // cluster id and topic ids, but with the same names, node ids, member ids and producer ids.
@@ -64,7 +65,7 @@ async function totalsOf(connections: readonly ScriptedConnection[]): Promise<Rec
   return totals;
 }
 
-for (const { code, about, trigger } of scenes) {
+for (const { code, about, trigger } of sweep(scenes)) {
   if (!Array.isArray(trigger)) continue;
   test.serial(`a busy twin cluster doubles each result, and adds no other: ${code}: ${about}`, async (t) => {
     const original = identified(trigger);

@@ -4,6 +4,7 @@ import { indexed, sumOf } from '../../../src/base/collections.ts';
 import { bytesText, countText } from '../../../src/base/text/quantities.ts';
 import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import { runCli } from '../../helpers/run-cli.ts';
+import { sweep } from '../../helpers/sweep.ts';
 import { pageOf, tableOf } from './page.ts';
 
 // Checks the pages of real recordings, and compares their numbers with the exchanges in NDJSON, which the analysis has no part in.
@@ -17,7 +18,7 @@ const recordings = ['test/data/findings', 'test/data/cluster'].flatMap((folder) 
   readdirSync(folder).flatMap((name) => (name.endsWith('.pcap.gz') ? `${folder}/${name}` : [])),
 );
 
-for (const [index, file] of recordings.entries()) {
+for (const [index, file] of sweep(recordings.entries())) {
   test.serial(`the pages of ${file} fit the terminal's width, and have no names under --redact`, async (t) => {
     const rows = await linesOf(['describe', file]);
     const namesOf = (member: string) => [...new Set<string>(rows.flatMap((row) => row[member] ?? []))];

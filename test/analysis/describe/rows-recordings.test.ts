@@ -6,6 +6,7 @@ import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import type { SummaryRow } from '../../../src/contract/rows.ts';
 import type { LagMembers, TrafficRow } from '../../../src/contract/traffic-rows.ts';
 import { runCli } from '../../helpers/run-cli.ts';
+import { sweep } from '../../helpers/sweep.ts';
 import { pageOf, tableOf } from './page.ts';
 
 // For each recording: a page's numbers equal those of the rows of `traffic` and `summary`, two time windows add up to the whole, and no
@@ -120,7 +121,7 @@ async function checkClient(t: ExecutionContext, file: string, clientId: string) 
     );
 }
 
-for (const [index, file] of recordings.entries()) {
+for (const [index, file] of sweep(recordings.entries())) {
   test.serial(`the numbers on the pages of ${file} agree with its rows and with each other`, async (t) => {
     const traffic = await rowsOf<TrafficRow>(['traffic', file]);
     const [flows, [group]] = [traffic('flow').filter(({ clusterId }) => clusterId === undefined), traffic('group')];

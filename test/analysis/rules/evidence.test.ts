@@ -3,6 +3,7 @@ import type { FindingCode } from '../../../src/contract/findings.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
+import { sweep } from '../../helpers/sweep.ts';
 import { inputOf } from './scene.ts';
 import { scenes } from './scenes.ts';
 
@@ -87,7 +88,7 @@ async function showsEvidence(t: ExecutionContext, { code, text, see }: FindingRo
   t.true(evidence[code]?.test(screen) ?? named.some((name) => screen.includes(name)), `${see.join(' ')} shows: ${screen}`);
 }
 
-for (const { code, about, trigger } of scenes) {
+for (const { code, about, trigger } of sweep(scenes)) {
   test.serial(`the command of ${code} shows its evidence, and keeps the options: ${about}`, async (t) => {
     const files = inputOf(trigger).map((input, at) => (typeof input === 'string' ? input : scratchFile(t, `${at}.pcap`, input)));
     const found = async (...options: string[]) => (await findings(...options, ...files)).find((row) => row.code === code) as FindingRow;
