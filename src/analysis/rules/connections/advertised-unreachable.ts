@@ -4,8 +4,8 @@ import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
-import { mayBeOneCluster } from '../../entities/brokers.ts';
-import { tcpConnections } from '../../entities/connections.ts';
+import { isAdvertised, mayBeOneCluster } from '../../entities/brokers.ts';
+import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
@@ -18,6 +18,7 @@ import { clientsInBrief } from './shared/per-server.ts';
 /** A client that can't reach a broker requests metadata again within seconds. Other clients wait for minutes (`metadata.max.age.ms`). */
 const MIN_REQUESTS = 5;
 const RETRY_MILLIS = 5000;
+const LOOPBACK = 'loopback';
 const showValuesOf = ['advertised.listeners'];
 
 export const advertisedUnreachable: Rule = {
@@ -85,6 +86,28 @@ function hasOtherPort({ origin: { server }, advertised, isRemote }: Bootstrap): 
   return advertised.every(({ host, port, isLoopback }) => port !== server.port && (isLoopback ? !isRemote : host === server.host));
 }
 
+/** The connection attempts that failed at addresses which never accepted one, by the client's host. */
+const failedAttempts = derived((cluster) =>
+  indexed(
+    tcpConnections(cluster).filter(
+      ({ outcome, server }) =>
+        (outcome === 'refused' || outcome === 'unanswered') &&
+        !acceptingAddresses(cluster).has(server.address) &&
+        cluster.servers.of(server).lastResponse === null,
+    ),
+    // A connection to a loopback address comes from one too, whatever address the client has for other servers.
+    ({ host, server }) => (server.isLoopback ? LOOPBACK : host),
+  ),
+);
+
+/** The failed attempts of some hosts to reach the advertised brokers. Names aren't resolved, so there the port decides. */
+function attemptsToReach(cluster: Cluster, { advertised }: Bootstrap, hosts: readonly string[]): Connection[] {
+  const mayLeadToLoopback = advertised.some(({ isLoopback, isName }) => isLoopback || isName);
+  return [...hosts, ...(mayLeadToLoopback ? [LOOPBACK] : [])]
+    .flatMap((host) => failedAttempts(cluster).get(host) ?? [])
+    .filter(({ server }) => isAdvertised(cluster, server) || advertised.some(({ isName, port }) => isName && port === server.port));
+}
+
 function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
   const [{ origin, advertised }] = group;
   const clients = group.map((each) => each.origin.client);
@@ -92,12 +115,15 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
   const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
   const isPortWrong = hasOtherPort(group[0]);
   const isLoopback = !isPortWrong && advertised.every((each) => each.isLoopback);
+  const attempts = attemptsToReach(cluster, group[0], hosts);
   return {
     title: message`${clientsInBrief(clients)} did not get from the bootstrap server to the advertised brokers`,
     text: [
       message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
       message`${say.clients(clients)} got this metadata, but sent only bootstrap requests in the capture`,
       isLoopback && message`on ${say.hosts(hosts)}, a loopback address leads to the client's own host`,
+      attempts.length > 0 &&
+        message`${say.counted(attempts.length, 'connection attempt')} to ${say.listed(attempts.map(({ server }) => say.server(server)))} failed`,
     ],
     probableCause: isPortWrong
       ? message`the advertised port is wrong, since the server responded on another one`
@@ -109,6 +135,8 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
     ...sentBy(origin),
     evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
     harm: { kind: 'blocked', clients: group.length, millis: elapsed(origin.last, cluster.capture.end) },
+    subjects: attempts,
+    until: cluster.capture.end,
   };
 }
 

@@ -29,7 +29,7 @@ export const connectionRefused: Rule = {
     routineWhen: 'The broker was starting, and other brokers served the clients meanwhile.',
     action: 'Check that the broker is running. Then check its listeners and advertised.listeners, and any proxy in front of it.',
   },
-  causedBy: ['broker-stopped'],
+  causedBy: ['broker-stopped', 'advertised-unreachable'],
   find: (cluster) => [
     ...perServer(cluster, refusedConnections(cluster), (words, group) => describeRefused(cluster, words, group)),
     ...perServer(cluster, unansweredHellos(cluster).atTlsListeners, (words, group) => describeClosed(cluster, words, group)),
@@ -96,19 +96,23 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
   const isResponding = elapsed(first, cluster.servers.of(server).lastResponse) > EARLY_MILLIS;
   const probableCause = !hasAccepted && !isResponding && message`nothing listens on that address and port`;
   if (broker.nodeId === null && group.every(({ host }) => workingHosts(cluster).has(host)))
-    return { title, text: [...facts, message`other brokers serve ${words.briefHosts}`], probableCause, harm: null };
+    return { title, text: [...facts, message`other brokers serve ${words.briefHosts}`], probableCause, harm: null, explainedBy: group };
   const exits = isrExits(cluster, server, first, last);
   if (exits.length > 0) {
     const text = [refused, message`the broker also left the ISR`];
     return { title, text, probableCause: probableCause && message`the broker was down`, subjects: exits };
   }
   const compared = comparedConnections(cluster, group);
-  if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [...facts, ...compared], probableCause };
+  if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [...facts, ...compared], probableCause, explainedBy: group };
+  const advertises = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
+  const fields = { probableCause, showValuesOf: ['advertised.listeners'], explainedBy: group };
+  if (lastServed(cluster).has(server)) return { title, text: [refused, advertises, ...compared], ...fields };
+  // Nothing shows that the advertised address leads to the broker.
+  const refuser = server.isLoopback ? message`the client's own host` : message`host ${say.host(server.host)}`;
   return {
-    title,
-    text: [refused, message`${say.broker(broker)} advertises the address (advertised.listeners)`, ...compared],
-    probableCause,
-    showValuesOf: ['advertised.listeners'],
+    title: message`${words.connections} from ${words.briefHosts} to the advertised address of ${words.server} ${group.length === 1 ? 'was' : 'were'} refused`,
+    text: [message`${refuser} refused ${words.connections} from ${words.clients} to ${say.server(server)}`, advertises, ...compared],
+    ...fields,
   };
 }
 

@@ -22,7 +22,7 @@ export const serverSilent: Rule = {
     routineWhen: 'The address is an old entry in bootstrap.servers, and clients reach another one.',
     action: 'Check routes and firewalls. If a broker advertises the address, also check its advertised.listeners.',
   },
-  causedBy: ['never-acknowledged'],
+  causedBy: ['never-acknowledged', 'advertised-unreachable'],
   find(cluster) {
     const ignored = tcpConnections(cluster).filter(
       (each) => each.outcome === 'unanswered' && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
@@ -47,7 +47,7 @@ export const serverSilent: Rule = {
         ],
         probableCause: bootstrap && message`the advertised address is unreachable from ${briefHosts}`,
         showValuesOf: advertises ? ['advertised.listeners'] : [],
-        subjects: group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []),
+        subjects: [...group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []), ...group],
       };
     });
   },
