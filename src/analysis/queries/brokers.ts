@@ -22,6 +22,8 @@ export class BrokerQuery {
   readonly led: ByBroker<Partition>;
   /** The partitions that have a broker as their first replica. */
   readonly preferred: ByBroker<Partition>;
+  /** The partitions of which a broker holds a replica. */
+  readonly held: ByBroker<Partition>;
   /** The brokers that responses listed, or that hold a replica. Metadata doesn't list a broker while it is down. */
   readonly members: readonly Broker[];
   readonly #captured: ReadonlySet<Broker>;
@@ -39,18 +41,21 @@ export class BrokerQuery {
       logs.map((log) => withPartition(cluster, log, log.server)),
       ({ server }) => brokerAt(cluster, server),
     );
-    const [led, preferred] = [new Map<Broker | null, Partition[]>(), new Map<Broker | null, Partition[]>()];
-    const members = new Set(this.listeners.keys());
+    const byBroker = () => new Map<Broker | null, Partition[]>();
+    const [led, preferred, held] = [byBroker(), byBroker(), byBroker()];
     for (const partition of leaders.partitions()) {
       const state = leaders.stateOf(partition);
       const replicas = state?.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) ?? [];
       interned(led, leaders.leadingBroker(partition), () => []).push(partition);
       interned(preferred, replicas[0] ?? null, () => []).push(partition);
-      for (const broker of replicas) members.add(broker);
+      for (const broker of replicas) interned(held, broker, () => []).push(partition);
     }
     this.led = led;
     this.preferred = preferred;
-    this.members = [...members].filter((broker) => broker !== null).sort((one, other) => Number(one.nodeId) - Number(other.nodeId));
+    this.held = held;
+    this.members = [...new Set([...this.listeners.keys(), ...held.keys()])]
+      .filter((broker) => broker !== null)
+      .sort((one, other) => Number(one.nodeId) - Number(other.nodeId));
     const connections = tcpConnections(cluster).filter(
       ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
     );

@@ -67,8 +67,23 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
       note: plain('of the leaders, replica lists and traffic that the capture shows'),
       weightOf: ({ broker, row }) =>
         broker === own || row.isListed === false ? ABNORMAL : Math.abs((row.leads ?? 0) - (row.preferredFor ?? 0)),
-      facts: own ? preferenceSentences(facts, own, all) : [],
+      facts: own ? [replicaSentence(facts, own), ...preferenceSentences(facts, own, all)] : [],
     },
+  );
+}
+
+/** Nothing if the capture lists no replicas of the broker's cluster. */
+function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sentences[number] {
+  const { nodeId, clusterId } = broker;
+  const listed = sumOf([...brokers.preferred], ([first, { length }]) => (first?.clusterId === clusterId ? length : 0));
+  if (nodeId === null || listed === 0) return null;
+  const held = brokers.held.get(broker) ?? [];
+  const offline = held.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
+  const replicas = held.length === 0 ? plain('no replica') : say.counted(held.length, 'replica');
+  return say.joined(
+    '; ',
+    message`${say.broker(broker)} holds ${replicas} of the ${say.counted(listed, 'partition')} whose replicas the capture lists`,
+    offline > 0 && message`${say.number(offline)} of them ${offline === 1 ? 'is' : 'are'} offline`,
   );
 }
 
