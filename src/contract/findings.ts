@@ -50,6 +50,7 @@ export const findingCodes = [
   'lag-growing',
   'leader-changed',
   'lock-expired',
+  'log-dir-offline',
   'login-ran-out',
   'login-refused',
   'login-wanted',

@@ -7,7 +7,7 @@
 // others. The linter keeps rules from resolving a name or an address themselves (biome.*.grit). access.ts says which ACLs and quotas
 // were set at a given time.
 
-import { interned } from '../../base/collections.ts';
+import { indexed, interned } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
 import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
@@ -58,6 +58,11 @@ export function sharedAddressesOf(cluster: Cluster) {
   });
 }
 
+/** The log directories that each broker reported as offline. */
+export function offlineLogDirsOf(cluster: Cluster) {
+  return indexed(cluster.servers.offlineLogDirs.values(), ({ origin }) => brokerAt(cluster, origin.server));
+}
+
 /** The brokers whose own configs a server returned. */
 export function brokersDescribedAt(cluster: Cluster, server: Server): Broker[] {
   return (cluster.bootstraps.brokersAt.get(server)?.ids ?? []).map(({ id }) => brokerWithId(cluster, Number(id), server));
@@ -74,7 +79,14 @@ export function isAdvertisedPort({ brokers }: Cluster, { port }: Server): boolea
 }
 
 /** How many brokers were advertised. */
-export const brokerCount = derived(({ brokers }) => brokers.count);
+export const brokerCount = derived(({ brokers }) => brokers.nodeIds().size);
+
+/** Whether responses listed brokers, but never this one. Metadata leaves out a broker that is down or fenced. */
+export function isNeverListed(cluster: Cluster, { nodeId }: Broker): boolean {
+  // Of several brokers that advertise one address, only the last is kept.
+  const isKnown = brokerCount(cluster) > 0 && sharedAddressesOf(cluster).length === 0;
+  return isKnown && !cluster.brokers.nodeIds().has(nodeId);
+}
 
 export function hasSeveralClusters({ brokers }: Cluster): boolean {
   return brokers.clusterIds.size > 1;

@@ -152,9 +152,9 @@ export class Brokers extends Store implements Topology {
     return [...this.#byAddress.keys(), ...this.#byNodeAndPort.keys()].map(portOf);
   }
 
-  /** The number of nodes that were advertised. */
-  get count(): number {
-    return new Set([...this.#byAddress.values(), ...this.#byNodeAndPort.values()].map(({ nodeId }) => nodeId)).size;
+  /** The ids of the nodes that were advertised, in any cluster. */
+  nodeIds(): Set<number | null> {
+    return new Set([...this.#byAddress.values(), ...this.#byNodeAndPort.values()].map(({ nodeId }) => nodeId));
   }
 
   /** False only if the servers are known to be of two clusters. */

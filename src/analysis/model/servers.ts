@@ -4,6 +4,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { originText } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /**
@@ -56,6 +57,18 @@ interface FollowerSilence {
   readonly to: PacketPosition | null;
 }
 
+/** A log directory for which DescribeLogDirs returned KAFKA_STORAGE_ERROR. */
+export interface OfflineLogDir {
+  /** The first exchange with the error. */
+  readonly origin: Origin;
+  readonly path: string;
+  /** The responses with the error, and the latest of them. */
+  count: number;
+  last: PacketPosition;
+  /** The first response without the error after `last`. */
+  back: PacketPosition | null;
+}
+
 /** When each server responded, and when each follower fetched, as evidence of whether brokers were up. */
 export class Servers extends PerClusterStore {
   readonly states = this.map<Server, ServerState>('servers', MAX_BROKER_ADDRESSES);
@@ -69,6 +82,11 @@ export class Servers extends PerClusterStore {
    * (`start`).
    */
   readonly announcements = this.list<Announcement>('starts and shutdowns', MAX_SUMMARY_ROWS);
+  readonly offlineLogDirs = this.map<string, OfflineLogDir>(
+    'log directories',
+    MAX_BROKER_ADDRESSES,
+    ({ origin, path }) => originText(origin) + path.length,
+  );
   readonly #silences = this.list<Silence>('pauses of servers', MAX_SUMMARY_ROWS);
   /** By node id, the silence since each follower's latest Fetch. */
   readonly #sinceLastFetch = this.perCluster<number, FollowerSilence>('followers', MAX_BROKER_ADDRESSES);
@@ -98,6 +116,16 @@ export class Servers extends PerClusterStore {
     if (elapsed(state.lastRedirect, last) < SILENCE_MILLIS) return;
     state.lastRedirect = last;
     this.redirects.push({ server, at: last });
+  }
+
+  logDirDescribed(origin: Origin, path: string, isOffline: boolean): void {
+    const [key, { last }] = [`${origin.server} ${path}`, origin];
+    const dir = isOffline
+      ? this.offlineLogDirs.ensure(key, () => ({ origin, path, count: 0, last, back: null }))
+      : this.offlineLogDirs.get(key);
+    if (dir === undefined) return;
+    if (isOffline) [dir.count, dir.last, dir.back] = [dir.count + 1, last, null];
+    else dir.back ??= last;
   }
 
   followerFetched(nodeId: number, origin: Origin): void {

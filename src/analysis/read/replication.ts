@@ -1,6 +1,7 @@
 import type { Origin } from '../../origin/origin.ts';
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
+import { KAFKA_STORAGE_ERROR } from '../../protocol/schema/error-codes.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Service } from '../model/leader-signs.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
@@ -9,7 +10,7 @@ import type { ReadExchange, Reader } from './reader.ts';
 /** How many served partitions are checked for each server: enough to notice a server that serves the partitions of several leaders. */
 const LEADER_CHECKS = 32;
 
-/** What brokers say to each other and to the controller, and what Produce and Fetch show of leaders. */
+/** What brokers say to each other and to the controller, what Produce and Fetch show of leaders, and which disks have failed. */
 export const replication: Reader = {
   Fetch(exchange, cluster) {
     const { origin, decoded, responseOutline } = exchange;
@@ -30,6 +31,10 @@ export const replication: Reader = {
   },
   BrokerRegistration({ origin, request, response }, cluster) {
     if (request !== null && response?.errorCode === 0) announce('start', request.brokerId, origin, cluster);
+  },
+  DescribeLogDirs({ origin, response }, { servers }) {
+    for (const { logDir, errorCode } of response?.results ?? [])
+      if (errorCode === 0 || errorCode === KAFKA_STORAGE_ERROR) servers.logDirDescribed(origin, logDir, errorCode !== 0);
   },
   AlterPartition({ origin: { last, server }, response }, { topics }) {
     for (const { topicName, topicId, partitions } of response?.topics ?? []) {

@@ -6,6 +6,7 @@ import { brokerUnresponsive } from './brokers/broker-unresponsive.ts';
 import { givenUp } from './brokers/given-up.ts';
 import { isrShrunk } from './brokers/isr-shrunk.ts';
 import { leaderChanged } from './brokers/leader-changed.ts';
+import { logDirOffline } from './brokers/log-dir-offline.ts';
 import { brokersDisagree } from './configs/brokers-disagree.ts';
 import { changeRedundant } from './configs/change-redundant.ts';
 import { changeUndone } from './configs/change-undone.ts';
@@ -102,6 +103,7 @@ export const rules: readonly Rule[] = [
   // Brokers and partitions
   brokerStopped,
   brokerUnresponsive,
+  logDirOffline,
   isrShrunk,
   leaderChanged,
   answersSlow,

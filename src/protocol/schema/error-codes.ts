@@ -9,6 +9,7 @@ export const GROUP_AUTHORIZATION_FAILED = 30;
 export const CLUSTER_AUTHORIZATION_FAILED = 31;
 export const UNSUPPORTED_VERSION = 35;
 export const INVALID_REQUEST = 42;
+export const KAFKA_STORAGE_ERROR = 56;
 
 // In the order of their codes, from -1.
 const names: readonly string[] = [

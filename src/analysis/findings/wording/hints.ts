@@ -14,10 +14,12 @@ import { type Broker, brokerCount } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
+import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
 import { assignorOf } from '../../inference/groups/assignors.ts';
 import { adjacentOperations, creations } from '../../inference/requests/operations.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import * as say from '../say.ts';
+import { missingCoordinatorSentence } from './coordinators.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 const [INCONSISTENT_GROUP_PROTOCOL] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL');
@@ -35,11 +37,10 @@ export interface Hint {
 }
 
 /** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
-export function hintOf(
-  cluster: Cluster,
-  { code, origin, resource, details, broker, topic, group }: Failure,
-  last: PacketPosition,
-): Hint | null {
+export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition): Hint | null {
+  const { code, origin, resource, details, broker, topic, group } = failure;
+  const missing = missingCoordinator(cluster, failure);
+  if (missing !== null) return { sentence: missingCoordinatorSentence(missing) };
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR)
     return coordinatorHint(cluster, origin, details.transactionalId !== null);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);

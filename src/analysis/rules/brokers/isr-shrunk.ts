@@ -21,12 +21,13 @@ export const isrShrunk: Rule = {
     causes: [
       "The replica's broker is down, frozen, or cut off from the leader.",
       'The replica has not caught up with the leader for replica.lag.time.max.ms.',
+      "The replica's log directory is offline.",
       'A reassignment that began before the capture is adding the replica.',
     ],
     routineWhen: "The replica's broker is being restarted. Observers in Confluent Platform are outside the ISR by design.",
     action: "Check the replica's broker. Produce requests with acks=all fail once the ISR is smaller than min.insync.replicas.",
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'log-dir-offline'],
   *find(cluster) {
     const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
     const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(cluster, nodeId, state);
@@ -43,7 +44,7 @@ export const isrShrunk: Rule = {
         ...aboutResource(group[0].partition.topic),
         evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
         subjects: states,
-        explainedBy: 'kind' in cause ? [cause] : states,
+        explainedBy: 'kind' in cause ? [cause] : [...group, ...states],
       };
     }
   },

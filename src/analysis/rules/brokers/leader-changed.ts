@@ -1,15 +1,19 @@
 import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
+import { message } from '../../../contract/message.ts';
 import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import type { Broker } from '../../entities/brokers.ts';
-import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
+import { type Broker, isNeverListed } from '../../entities/brokers.ts';
+import { failuresOf } from '../../entities/failures.ts';
+import { aboutResource, type Finding, type Rule, type Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { coordinatedName, missingCoordinatorSentence } from '../../findings/wording/coordinators.ts';
+import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
 import { type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { PartitionState } from '../../model/topics.ts';
 
 const listingApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
@@ -26,7 +30,7 @@ export const leaderChanged: Rule = {
     routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
     action: "If the change was not planned, read the old leader's log at that time.",
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed', 'log-dir-offline'],
   *find(cluster) {
     const planned = indexed(adminOperations(cluster), (each) =>
       each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
@@ -43,7 +47,7 @@ export const leaderChanged: Rule = {
       const failedNodeId = cause !== undefined && 'nodeId' in cause ? cause.nodeId : undefined;
       for (const group of grouped(all, ({ to, oldLeader }) => [to.leader < 0, to.leader === failedNodeId, oldLeader.clusterId])) {
         const shownBy = group.flatMap(({ to }) => to.sign?.first.apiKey ?? []);
-        yield {
+        const finding: Finding = {
           ...describe(cluster, group),
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
@@ -51,25 +55,62 @@ export const leaderChanged: Rule = {
           evidence: { view: 'lines', apis: [...new Set([...listingApis, ...shownBy])] },
           explainedBy: cause === undefined ? group.map(({ to }) => to) : [cause],
         };
+        yield withCoordinators(
+          cluster,
+          finding,
+          group.map(({ to }) => to),
+        );
       }
     }
     for (const group of grouped(offlineFromTheStart(cluster), ({ partition }) => [partition.topic.clusterId])) {
       const replicas = [...new Set(group.flatMap((each) => each.replicas))];
       const partitions = unique(group, ({ partition }) => partition);
       const where = message`${partitions.length === 1 ? 'its' : 'their'} ${say.plural(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} on ${say.brokers(replicas)}`;
+      const unlisted = replicas.filter((broker) => isNeverListed(cluster, broker));
+      const absence =
+        unlisted.length > 0 &&
+        message`no Metadata response lists ${say.brokers(unlisted)}, so ${unlisted.length === 1 ? 'it is' : 'they are'} down or fenced`;
       const outages = group.flatMap(({ state }) => state.replicas.flatMap((nodeId) => outageBehind(cluster, nodeId, state) ?? []));
-      yield {
-        ...describeOffline(cluster, group, replicas, where),
+      const states = group.map(({ state }) => state);
+      const finding: Finding = {
+        ...describeOffline(cluster, group, replicas, where, absence),
         title: message`${say.partitions(partitions)} ${partitions.length === 1 ? 'was' : 'were'} offline`,
         count: group.length,
         ...spanOf(group.map(({ first }) => first)),
         ...aboutResource(group[0].partition.topic),
         evidence: { view: 'lines', apis: listingApis },
-        explainedBy: outages,
+        explainedBy: [...outages, ...states],
       };
+      yield withCoordinators(cluster, finding, states);
     }
   },
 };
+
+const missingCoordinators = derived((cluster) =>
+  indexed(
+    failuresOf(cluster).flatMap((failure) => missingCoordinator(cluster, failure) ?? []),
+    ({ state }) => state,
+  ),
+);
+
+/** Adds the groups and transactional ids that had no coordinator in these states. Their errors become symptoms. */
+function withCoordinators(cluster: Cluster, finding: Finding, states: readonly PartitionState[]): Finding {
+  const missing = states.flatMap((state) => missingCoordinators(cluster).get(state) ?? []);
+  const distinct = grouped(missing, coordinatedName).map(([each]) => each);
+  const [first, ...others] = distinct;
+  if (first === undefined) return finding;
+  return {
+    ...finding,
+    title: message`${finding.title}, so ${coordinatedName(first)}${others.length > 0 ? message` and ${others.length} more` : ''} had no coordinator`,
+    text: [
+      missingCoordinatorSentence(first),
+      others.length > 0 &&
+        message`the ${say.plural(others.length, 'partition')} of ${say.listed(others.map(coordinatedName))} ${others.length === 1 ? 'was' : 'were'} offline too`,
+      ...finding.text,
+    ],
+    subjects: missing.map(({ failure }) => failure),
+  };
+}
 
 /** Either all of `moves` end with a leader, or none does. */
 function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
@@ -94,7 +135,7 @@ function describeOffline(
   cluster: Cluster,
   periods: readonly Pick<LeaderMove, 'partition' | 'first' | 'back'>[],
   brokers: readonly Broker[],
-  whichBrokers: Message,
+  ...whichBrokers: Sentences
 ): Pick<Finding, 'text' | 'about' | 'harm'> {
   const partitions = unique(periods, ({ partition }) => partition);
   const millis = maxOf(periods, ({ first, back }) => elapsed(first, back ?? cluster.capture.end));
@@ -102,7 +143,7 @@ function describeOffline(
   return {
     text: [
       message`${which} had no leader`,
-      whichBrokers,
+      ...whichBrokers,
       periods.every(({ back }) => back !== undefined) &&
         message`the capture shows a leader again ${periods.length === 1 ? 'after' : 'within'} ${say.duration(millis)}`,
     ],

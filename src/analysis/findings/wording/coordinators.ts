@@ -1,0 +1,17 @@
+import { type Message, message } from '../../../contract/message.ts';
+import { type MissingCoordinator, transactionalIdOf } from '../../inference/brokers/coordinators.ts';
+import * as say from '../say.ts';
+
+/** `group "a"`, `transactional id "b"` */
+export function coordinatedName({ failure }: MissingCoordinator): Message {
+  return failure.group ? say.group(failure.group) : message`transactional id ${say.quoted(transactionalIdOf(failure) ?? '')}`;
+}
+
+/** Leads from a group to its partition, and from there to the brokers that could coordinate it. */
+export function missingCoordinatorSentence(missing: MissingCoordinator): Message {
+  const { partition, replicas } = missing;
+  const where =
+    replicas.length > 0 && message`has ${replicas.length === 1 ? 'its only replica' : 'its replicas'} on ${say.brokers(replicas)}`;
+  const leader = message`${coordinatedName(missing)} is coordinated by the leader of ${say.partitions([partition])}`;
+  return say.joined(' and ', message`${leader}, which was offline`, where);
+}

@@ -1,0 +1,63 @@
+import { indexed } from '../../../base/collections.ts';
+import { elapsed } from '../../../origin/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { type Broker, brokerWithId } from '../../entities/brokers.ts';
+import type { Failure } from '../../entities/failures.ts';
+import { type Partition, topicAt } from '../../entities/topics.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { PartitionState } from '../../model/topics.ts';
+import { leaderMoves, offlineFromTheStart } from './leader-moves.ts';
+
+const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
+/** A redacted extract has pseudonyms, whose hashes differ from those of the ids. */
+const PSEUDONYM = /^[a-z]+-[\da-f]{12}$/;
+const MIN_INT32 = -(2 ** 31);
+
+/** The offline partition whose leader would have been the coordinator that a request needed. */
+export interface MissingCoordinator {
+  readonly failure: Failure;
+  readonly partition: Partition;
+  /** Its state without a leader. */
+  readonly state: PartitionState;
+  readonly replicas: readonly Broker[];
+}
+
+/**
+ * The partition of a group id or a transactional id: `Utils.abs(id.hashCode()) % partitions` (`GroupCoordinatorService.partitionFor`,
+ * `TransactionStateManager.partitionFor`).
+ */
+export function partitionFor(id: string, partitions: number): number {
+  let hash = 0;
+  for (let index = 0; index < id.length; index++) hash = (Math.imul(hash, 31) + id.charCodeAt(index)) | 0;
+  return hash === MIN_INT32 ? 0 : Math.abs(hash) % partitions;
+}
+
+/** When each partition had no leader. `from` is null if no leader was seen before. */
+const offlinePeriods = derived((cluster) => {
+  const fromTheStart = offlineFromTheStart(cluster).map(({ partition, state, back }) => ({ partition, state, from: null, back }));
+  const later = leaderMoves(cluster).flatMap(({ partition, to, back }) =>
+    to.leader < 0 ? { partition, state: to, from: to.since, back } : [],
+  );
+  return indexed([...fromTheStart, ...later], ({ partition }) => partition);
+});
+
+/** Null unless the capture shows the partition count of the internal topic, and the partition without a leader during the errors. */
+export function missingCoordinator(cluster: Cluster, failure: Failure): MissingCoordinator | null {
+  const { code, origin, group, first, last } = failure;
+  const id = group?.id ?? transactionalIdOf(failure);
+  if (!coordinatorErrors.has(code) || id === null || PSEUDONYM.test(id)) return null;
+  const topic = topicAt(cluster, group ? '__consumer_offsets' : '__transaction_state', origin.server);
+  if (topic.partitionCount === null) return null;
+  const partition = topic.partition(partitionFor(id, topic.partitionCount));
+  const { state } =
+    offlinePeriods(cluster)
+      .get(partition)
+      ?.find(({ from, back = null }) => !(elapsed(last, from) > PROPAGATION_MILLIS || elapsed(back, first) > 0)) ?? {};
+  if (state === undefined) return null;
+  return { failure, partition, state, replicas: state.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) };
+}
+
+export function transactionalIdOf({ resource, details }: Failure): string | null {
+  return resource?.typeName === 'TRANSACTIONAL_ID' ? resource.name : details.transactionalId;
+}

@@ -1,0 +1,69 @@
+import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { isAfter, spanOf } from '../../../origin/instants.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { KAFKA_STORAGE_ERROR } from '../../../protocol/schema/error-codes.ts';
+import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
+import { failuresOf } from '../../entities/failures.ts';
+import { partitionHistories } from '../../entities/replicas.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
+import { outageBehind } from '../../inference/brokers/outages.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { OfflineLogDir } from '../../model/servers.ts';
+
+export const logDirOffline: Rule = {
+  code: 'log-dir-offline',
+  docs: {
+    title: 'Offline log directory',
+    what:
+      'DescribeLogDirs returned KAFKA_STORAGE_ERROR for a log directory. The broker keeps running and serves the replicas in its other ' +
+      'directories, but those in this one are offline.',
+    causes: ['The disk failed or is full.', 'The volume was unmounted, or the broker lost its permission to write there.'],
+    routineWhen: 'The disk is being replaced.',
+    action: "Find the I/O error in the broker's log. Repair or replace the disk, and then restart the broker.",
+  },
+  *find(cluster) {
+    for (const [broker, dirs] of offlineLogDirsOf(cluster)) yield describe(cluster, broker, dirs);
+  },
+};
+
+function describe(cluster: Cluster, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
+  const [{ origin }] = dirs;
+  const paths = unique(dirs, ({ path }) => path);
+  const isOne = paths.length === 1;
+  const names = message`log ${isOne ? 'directory' : 'directories'} ${say.listed(paths.map(say.quoted))}`;
+  const back = dirs.every((dir) => dir.back !== null) ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
+  const states = statesWithOfflineReplica(cluster, broker).filter(({ state }) => back === null || isAfter(back, state.since));
+  const partitions = new Set(states.map(({ partition }) => partition));
+  const outOfSync = outOfSyncPeriods(cluster).filter((period) => period.broker === broker && partitions.has(period.partition));
+  const errors = failuresOf(cluster).filter((failure) => failure.code === KAFKA_STORAGE_ERROR && failure.broker === broker);
+  return {
+    title: message`${names} of ${say.broker(broker)} ${isOne ? 'was' : 'were'} offline`,
+    text: [
+      message`in DescribeLogDirs, ${say.listener(cluster, origin.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
+      partitions.size > 0 && message`the broker is listed as an offline replica of ${say.partitions([...partitions])}`,
+      back === null
+        ? message`the broker is running, but uses a failed directory again only after a restart`
+        : message`a later response had no error for ${isOne ? 'it' : 'them'}`,
+      message`the capture does not show why ${isOne ? 'the directory' : 'they'} failed`,
+    ],
+    about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
+    count: sumOf(dirs, ({ count }) => count),
+    ...spanOf(dirs.map((dir) => ({ first: dir.origin.last, last: dir.last }))),
+    server: origin.server,
+    evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: origin.server },
+    harm: { kind: 'data-at-risk', count: Math.max(partitions.size, 1) },
+    subjects: [...states.map(({ state }) => state), ...outOfSync, ...errors],
+  };
+}
+
+/** The states that list a broker's replica as offline (KIP-112), except while the whole broker was down. */
+function statesWithOfflineReplica(cluster: Cluster, { nodeId, clusterId }: Broker) {
+  if (nodeId === null) return [];
+  return partitionHistories(cluster)
+    .filter(({ partition }) => partition.topic.clusterId === clusterId)
+    .flatMap(({ partition, states }) => states.map((state) => ({ partition, state })))
+    .filter(({ state }) => state.offlineReplicas?.includes(nodeId) && outageBehind(cluster, nodeId, state) === undefined);
+}
