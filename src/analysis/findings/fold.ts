@@ -10,9 +10,9 @@ import { sentencesOf } from './render.ts';
 import type { About, Finding } from './rule.ts';
 import * as say from './say.ts';
 
-// For people, equal findings about several brokers or clients are folded into one. Findings are equal if they have the same code and cause,
-// and their titles differ only in brokers, clients and quantities. Quantities are never added up: the folded finding has the words of its
-// first member, followed by what the others say.
+// For people, equal findings about several brokers or clients are folded into one. Findings are equal if they have the same code, cause
+// and errors, and their titles differ only in brokers, clients and quantities. Quantities are never added up: the folded finding has the
+// words of its first member, followed by what the others say.
 
 /** Members after the first that are quoted. The others are only named. */
 const MAX_QUOTED = 2;
@@ -54,7 +54,13 @@ export function fold(all: readonly Linked[]): Fold[] {
 
 /** Groups findings and keeps their order. Without a common cause, only findings of the same time can be one incident. */
 function equalFindings(siblings: readonly Linked[], hasCause: boolean): NonEmpty<Linked>[] {
-  const alike = grouped(siblings, ({ rule, finding }) => [rule.code, finding.clusterId, hasCause || !finding.harm, shapeOf(finding.title)]);
+  const alike = grouped(siblings, ({ rule, finding }) => [
+    rule.code,
+    finding.clusterId,
+    finding.about.errors?.toSorted(),
+    hasCause || !finding.harm,
+    shapeOf(finding.title),
+  ]);
   const groupOf = new Map<Linked, object>();
   for (const same of alike) {
     let group = { parties: new Set<string>(), end: Number.NEGATIVE_INFINITY };
@@ -71,8 +77,9 @@ function equalFindings(siblings: readonly Linked[], hasCause: boolean): NonEmpty
   return [...indexed(siblings, (linked) => groupOf.get(linked) ?? linked).values()];
 }
 
-function periodOf({ finding: { first, last } }: Linked) {
-  return interval(first, last, 0, RECOVERY_MILLIS);
+/** Causes that follow each other, such as two crashes, keep their own symptoms however close they are. */
+function periodOf({ finding: { first, last }, symptoms }: Linked) {
+  return interval(first, last, 0, symptoms.length > 0 ? 0 : RECOVERY_MILLIS);
 }
 
 function isParty(part: Message[number]): part is TypedValue | Term {

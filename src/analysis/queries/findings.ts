@@ -46,11 +46,13 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
 
 /** Findings as people read them: equal ones are folded into one, which has the id of the first, and security risks come last. */
 export function foldedFindings(all: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
-  const ids = new Map(all.map(({ linked, row }) => [linked, row.id]));
-  const folds = fold([...ids.keys()]);
-  for (const each of folds) ids.set(each, ids.get(each.members[0]));
+  const originals = new Map(all.map((found) => [found.linked, found]));
+  const folds = fold([...originals.keys()]);
+  for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
+  const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
+  const isChanged = (each: Linked) => isFolded(each) || (each.cause !== null && isFolded(each.cause));
   return folds
-    .map((each) => foundOf(each, (linked) => ids.get(linked) as string, scope, packets))
+    .map((each) => (isChanged(each) ? foundOf(each, idOf, scope, packets) : (originals.get(each) as Found)))
     .sort((one, other) => Number(isSecurityRisk(one.row)) - Number(isSecurityRisk(other.row)));
 }
 

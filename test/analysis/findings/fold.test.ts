@@ -70,6 +70,17 @@ test('equal findings of different times are not folded', async (t) => {
   t.is((await folded([listing, refused(1, 1), refused(2, 120)])).length, 2);
 });
 
+test('two brokers that crash one after the other keep their own symptoms', async (t) => {
+  const rows = await folded('test/data/findings/killed-after-an-election.pcap.gz');
+  t.deepEqual(
+    rows
+      .filter(({ code }) => code === 'broker-stopped')
+      .map(({ title }) => title)
+      .sort(),
+    ['Broker 1 stopped abruptly', 'Broker 2 stopped abruptly'],
+  );
+});
+
 test('a problem is not folded with a notice', async (t) => {
   const accepted = connectionFrom('shop', [ordersMetadata(5)], { server: '10.0.0.2:9092' });
   t.deepEqual(
