@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { many } from '../../base/text/quantities.ts';
 import { OTHER_FAILURES } from '../../contract/description.ts';
+import { isSecurityRisk } from '../../contract/findings.ts';
 import { type OverviewFailure, type OverviewFinding, unlinked } from '../../contract/overview.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
@@ -17,11 +18,12 @@ const NONE = 'none';
 const isProblem = ({ severity }: OverviewFinding) => severity === 'problem';
 const isCaptureIncomplete = ({ code }: OverviewFinding) => code === 'capture-incomplete';
 
-/** The root causes, worst first. `capture-incomplete` is never collapsed. */
+/** The root causes, worst first, and at the end the security risks. These and `capture-incomplete` are never collapsed. */
 export function Findings() {
   const { report, view } = usePage();
   const [isUnfolded, setUnfolded] = useState(false);
-  const causes = report.findings.filter(({ causedBy }) => causedBy === null);
+  const risks = report.findings.filter(isSecurityRisk);
+  const causes = report.findings.filter((finding) => finding.causedBy === null && !isSecurityRisk(finding));
   const problems = causes.filter(isProblem).length;
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
   const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));
@@ -32,7 +34,7 @@ export function Findings() {
     report.caveats.length + lossTexts(lost).length + undecryptedCount(report.record) === 0 && !report.findings.some(isCaptureIncomplete);
   return (
     <section id="findings" aria-label="Findings">
-      {problems === 0 && !(isComplete && report.failures.length > 0) && (
+      {problems + risks.length === 0 && !(isComplete && report.failures.length > 0) && (
         <p class={isComplete ? 'verdict complete' : 'verdict'}>
           {isComplete
             ? 'No check for a known fault found a problem. That does not mean that all is well: look at the topic, group or client that you care about.'
@@ -47,6 +49,7 @@ export function Findings() {
         </details>
       )}
       {report.failures.length > 0 && <Failures />}
+      <FindingList findings={risks} opened={view.finding === '' && shown.length === 0 ? risks[0] : undefined} />
     </section>
   );
 }
@@ -122,7 +125,7 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
         aria-expanded={isOpen}
         onClick={() => browser?.setView({ finding: isChosen ? (causedBy ?? NONE) : id })}
       >
-        <span class="severity">{causedBy === null ? severity : 'symptom'}</span> <bdi>{title}</bdi>
+        <span class="severity">{isSecurityRisk(finding) ? 'security' : causedBy === null ? severity : 'symptom'}</span> <bdi>{title}</bdi>
       </button>
       <p class="details">
         <Linked text={text} />

@@ -14,7 +14,7 @@ import { pathFaults } from '../../inference/network/path-faults.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';
-import { findingsIn } from '../findings.ts';
+import { findingsIn, foldedFindings } from '../findings.ts';
 import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
 import { profileRows } from '../profiles/profiles.ts';
 import { Axis, millisOf } from './axis.ts';
@@ -30,8 +30,9 @@ import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.t
 export function overviewOf(cluster: Cluster, activity: Activity, options: OverviewOptions): Overview {
   // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
   const context = new OverviewContext(cluster, new Axis(options.scope.span), options);
-  const found = findingsIn(options.scope, new PacketNames(options.captures));
-  const findings = findingsOf(context, found);
+  const packets = new PacketNames(options.captures);
+  const found = findingsIn(options.scope, packets);
+  const findings = findingsOf(context, foldedFindings(found, options.scope, packets));
   const harmful = new Set(found.flatMap(({ linked: { finding } }) => (finding.harm && finding.subjects) ?? []));
   for (const { severity, causedBy, subjects } of findings) if (severity === 'problem' || causedBy !== null) context.feature(subjects);
   const throughput = throughputChart(context);

@@ -103,10 +103,10 @@ function withCoordinators(cluster: Cluster, finding: Finding, states: readonly P
     ...finding,
     title: message`${finding.title}, so ${coordinatedName(first)}${others.length > 0 ? message` and ${others.length} more` : ''} had no coordinator`,
     text: [
+      ...finding.text,
       missingCoordinatorSentence(first),
       others.length > 0 &&
         message`the ${say.plural(others.length, 'partition')} of ${say.listed(others.map(coordinatedName))} ${others.length === 1 ? 'was' : 'were'} offline too`,
-      ...finding.text,
     ],
     subjects: missing.map(({ failure }) => failure),
   };

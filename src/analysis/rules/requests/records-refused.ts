@@ -31,7 +31,15 @@ export const recordsRefused: Rule = {
       'Run explain with the name of the error. Unless the producer can split the batch, it reports the records as failed. ' +
       'It does so at once, or after delivery.timeout.ms if the error is retriable.',
   },
-  causedBy: ['transaction-timed-out', 'clients-fenced', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
+  causedBy: [
+    'transaction-timed-out',
+    'clients-fenced',
+    'change-broke-requests',
+    'broker-stopped',
+    'broker-unresponsive',
+    'address-shared',
+    'log-dir-offline',
+  ],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'records', ({ code, isResent }) => [code, isResent]))
       yield describeErrors(cluster, summarize(errors));

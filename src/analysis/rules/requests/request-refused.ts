@@ -40,6 +40,8 @@ export const requestRefused: Rule = {
     'broker-stopped',
     'broker-unresponsive',
     'address-shared',
+    'log-dir-offline',
+    'leader-changed',
   ],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'request', (failure) => identityOf(cluster, failure)))
