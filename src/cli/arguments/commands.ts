@@ -145,11 +145,13 @@ EXCHANGE is one of:
   packet:2010         a packet in which its request or response begins or ends
   packet:2010@FILE    the same, where several captures are read
   3:42                its TCP connection (tcp.stream) and correlation id
-  x8aab4ffbeb165a4    its id in NDJSON, the same whatever else is read`,
+  x8aab4ffbeb165a4    its id in NDJSON, the same whatever else is read
+  record:orders-1@311 the first Fetch with this record; prints only the record`,
     examples: [
       ['$0 show 17 capture.pcap', 'the exchange that kafka-dissect capture.pcap numbers 17'],
       ['$0 show 17 --api all capture.pcap', 'exchange 17 of the list that --api all prints'],
       ['$0 show 17 --key retention.ms capture.pcap', 'only one of its configs'],
+      ['$0 show record:orders-1@311 --show-records capture.pcap', 'the record at offset 311 in partition 1 of topic orders'],
       ['$0 show packet:2010 -f tree capture.pcap > exchange.txt', 'as text, to share'],
     ],
     options: options.showOptions,

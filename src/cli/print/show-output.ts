@@ -8,6 +8,8 @@ import { ShowPrinter } from '../../output/exchanges/show-printer.ts';
 import { safeJson } from '../../output/safe-text.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
+import type { RecordsShown } from '../../protocol/decode/records/record-values.ts';
+import type { StructValue } from '../../protocol/decode/values.ts';
 import { filterOf } from '../arguments/filter-options.ts';
 import type { WantedExchange } from '../arguments/wanted-exchange.ts';
 import type { Run } from '../run/run.ts';
@@ -26,6 +28,8 @@ interface Found {
 /** Prints an exchange when it is found, and its packets once they are known too. */
 interface Printer {
   exchange(decoded: DecodedExchange, detail: ExchangeDetail, note: string | null): void;
+  /** Prints only one record of the exchange. Formats without this method print the whole exchange. */
+  record?(decoded: DecodedExchange, record: StructValue): void;
   packets?(detail: ExchangeDetail, start: DecodedExchange['start']): void;
 }
 
@@ -40,6 +44,8 @@ export class ShowOutput {
   /** The user may have taken the number from a list made with `--api`, where it meant another exchange. */
   readonly #isNumberAmbiguous: boolean;
   readonly #found: Found[] = [];
+  readonly #recordsShown: RecordsShown;
+  #hasPrintedRecord = false;
   #exchangeCount = 0;
   #matchCount = 0;
 
@@ -52,6 +58,7 @@ export class ShowOutput {
     this.#run = run;
     this.#printer = printer;
     this.#filter = filter;
+    this.#recordsShown = { showRecords: parsed.showRecords === true && run.redactor === null, showSecrets: parsed.showSecrets === true };
     this.#isNumberAmbiguous = parsed.api === undefined && !wanted.isOfAnyApi;
   }
 
@@ -60,7 +67,7 @@ export class ShowOutput {
   }
 
   get isEmpty(): boolean {
-    return this.#found.length === 0;
+    return this.#found.length === 0 && !this.#hasPrintedRecord;
   }
 
   /** The error message for when nothing was found. */
@@ -73,11 +80,17 @@ export class ShowOutput {
   exchange(decoded: DecodedExchange): void {
     const { redactor, inputs } = this.#run;
     this.#exchangeCount++;
-    if (!this.#wanted.matches(decoded, redactor)) return;
+    if (this.isDone || !this.#wanted.matches(decoded, redactor)) return;
     this.#matchCount++;
     const chosen = this.#filter === null ? decoded : this.#filter.apply(decoded);
     if (chosen === null) return;
     const shown = redactor?.exchange(chosen) ?? chosen;
+    const record = this.#wanted.record?.(decoded, this.#recordsShown);
+    if (record && this.#printer.record) {
+      this.#printer.record(shown, record);
+      this.#hasPrintedRecord = true;
+      return;
+    }
     const { number, exchange, start } = shown;
     const roundTrip = this.roundTrips.of(decoded.exchange.connection);
     const timing = exchangeTiming(shown);
@@ -88,7 +101,7 @@ export class ShowOutput {
 
   /** Prints the packets of the exchanges found. If the captures are files, reads them again to find the packets. */
   async finish(): Promise<void> {
-    if (this.#printer.packets === undefined) return;
+    if (this.#printer.packets === undefined || this.#hasPrintedRecord) return;
     const packets = await this.#packets();
     for (const [index, { detail, start }] of this.#found.entries()) {
       const [requestPackets = null, responsePackets = null] = packets[index] ?? [];
