@@ -112,7 +112,8 @@ export class Fetcher {
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
   readonly #fetchers = this.map<number, Fetcher>('fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text);
-  readonly #clients = new WeakSet<Client>();
+  /** The clients that have fetched, each with its latest response that had records. */
+  readonly #clients = new WeakMap<Client, PacketPosition | null>();
   /**
    * How often ListOffsets returned a log start offset, by client, partition and offset. The key omits the topic, because ListOffsets gives
    * its name and Fetch may give its id.
@@ -142,9 +143,14 @@ export class Fetchers extends Store {
   /** `stream` is the number of the connection. */
   began(stream: number, round: FetchRound): Fetcher {
     const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
-    if (fetcher.rounds === 0) this.#clients.add(round.origin.client);
+    if (fetcher.rounds === 0) this.#clients.set(round.origin.client, this.lastRecordsAt(round.origin.client));
     fetcher.began(round);
     return fetcher;
+  }
+
+  /** The latest Fetch response so far that gave a client records. */
+  lastRecordsAt(client: Client): PacketPosition | null {
+    return this.#clients.get(client) ?? null;
   }
 
   /** Records that a client asked for the log start offset, as `seekToBeginning` does each time. Ignored until the client has fetched. */
@@ -160,6 +166,7 @@ export class Fetchers extends Store {
   fetched(fetcher: Fetcher, event: Fetched): void {
     if (event.errorCode !== 0 || event.batches.bytes > 0) fetcher.isEmpty = false;
     if (event.batches.records > 0) {
+      if (!fetcher.hasRecords) this.#clients.set(event.origin.client, event.origin.last);
       fetcher.hasRecords = true;
       fetcher.hasBacklog ||= event.batches.nextOffset < (fetcher.latest.isReadCommitted ? event.lastStableOffset : event.highWatermark);
     }

@@ -1,5 +1,5 @@
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
+import { elapsed, isAfter } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -97,7 +97,7 @@ export class Groups extends PerClusterStore {
     if (hasMoved || known === undefined) this.#byEndpoint.set(origin.endpoint, member);
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
-    if (member.end === null) member.silentSince = member.latest.last;
+    noteSilence(member, origin);
     member.latest = origin;
     return member;
   }
@@ -228,6 +228,14 @@ export class Groups extends PerClusterStore {
     const key = `${server} ${groupId}`;
     if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: last, isByJoin });
   }
+}
+
+function noteSilence(member: Member, { first: last }: Origin): void {
+  const { end, silence, latest } = member;
+  // If the first request in the capture was already refused, only later ones can show how far apart the member's requests are.
+  if (end !== null && end.origin !== member.origin) return;
+  if (elapsed(latest.last, last) > (silence === null ? 0 : elapsed(silence.first, silence.last)))
+    member.silence = { first: latest.last, last };
 }
 
 function memberKey(groupId: string, memberId: string): string {

@@ -1,3 +1,4 @@
+import type { Span } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 
@@ -40,12 +41,16 @@ export class Member {
   sessionTimeoutMillis = SESSION_TIMEOUT_MILLIS;
   /** Its rebalance timeout, which consumers set to `max.poll.interval.ms`. */
   pollIntervalMillis = POLL_INTERVAL_MILLIS;
+  /** The capture has a join of this member. Otherwise the two timeouts are only Kafka's defaults. */
+  hasStatedTimeouts = false;
+  /** The interval that the coordinator prescribes (KIP-848); null for a classic member. */
+  heartbeatIntervalMillis: number | null = null;
   /** Since this time the member has had the same generation and the same connection to its coordinator. */
   steadySince: PacketPosition;
   /** Since this time the member has had the same connection to its coordinator, in any generation. */
   connectedSince: PacketPosition;
-  /** The end of the exchange before its latest one, or before the one that ended its membership. */
-  silentSince: PacketPosition;
+  /** The longest time between two of its requests since the coordinator last accepted one. */
+  silence: Span | null = null;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
   hasLostCoordinator = false;
   /** When its coordinator last closed its connection. */
@@ -62,12 +67,14 @@ export class Member {
   statuses: readonly Status[] = NO_STATUSES;
   /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
   end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null = null;
+  /** The last Fetch response with records that its client got before the member left; null if there is none, or it has not left. */
+  fetchedBeforeLeaving: PacketPosition | null = null;
 
   constructor(origin: Origin, groupId: string, id: string, isNew: boolean) {
     this.groupId = groupId;
     this.id = this.firstId = id;
     this.origin = this.latest = origin;
     this.isNew = isNew;
-    this.steadySince = this.connectedSince = this.silentSince = origin.last;
+    this.steadySince = this.connectedSince = origin.last;
   }
 }

@@ -25,6 +25,9 @@ const leavesEachMinute = (rebalanceTimeoutMs: number) => {
   const joins = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs });
   return connectionOnPort('worker', 0, joins(1, 1), leave(60), joins(61, 3), leave(120), joins(121, 5));
 };
+const joinsWithPollInterval = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs: 20_000 });
+const joinsWithSession = (at: number, sessionTimeoutMs: number) => changed(join(at, 3, 'b'), { sessionTimeoutMs });
+const leavesAfterFetch = [joinsWithPollInterval(1, 1), reads(5, 0, 10, 10), leave(25)];
 /** A member that is silent from second 2 until `at`, and then gets UNKNOWN_MEMBER_ID. */
 const removed = (id: string, port: number, at: number) =>
   connectionOnPort(id, port, join(1, 1, id), sync(2, id, [port]), heartbeat(at, id, 25));
@@ -351,8 +354,44 @@ export const groupScenes: readonly Scene[] = [
     about: 'a member polls too late, not just once',
     trigger: [leavesEachMinute(50_000)],
     script:
-      'problem: Group "billing" rebalanced 3 times in 2 min as a consumer kept rejoining | Client "worker" on 10.0.0.9 left and rejoined twice. Group "billing" rebalanced 3 times in 2 min. Probably the consumer exceeds max.poll.interval.ms.',
+      'problem: A consumer left group "billing" twice without closing, as after a poll timeout (50 s) | Client "worker" left group "billing" twice, but kept running. ' +
+      'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no accepted commit of the group. ' +
+      'Group "billing" rebalanced 3 times in 2 min. Probably the application exceeded max.poll.interval.ms.',
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'without a reason, a member leaves one poll interval after its Fetch; not a consumer that is closed at that time',
+    trigger: [connectionOnPort('worker', 0, leavesAfterFetch), idle],
+    script:
+      /^problem: A consumer of group "billing" exceeded max.poll.interval.ms \(20 s\) \| .* left 20 s after its last Fetch that returned records\./,
+    nearMiss: [{ ...connectionOnPort('worker', 0, leavesAfterFetch), closedBy: 'client', closedAt: 25.5 }, idle],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'one probable poll timeout is a notice; not a member that committed until shortly before it left',
+    trigger: [
+      connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), commits(5, 1), commits(10, 2), leave(40), joinsWithPollInterval(45, 3)),
+    ],
+    script: /^notice: A consumer left group "billing" without closing, as after a poll timeout \(20 s\) \|/,
+    nearMiss: [
+      connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), commits(5, 1), commits(35, 2), leave(40), joinsWithPollInterval(45, 3)),
+    ],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a later join states the session timeout of a member that joined before the capture; not a silence within it',
+    trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a'), heartbeat(10, 'a', 25), joinsWithSession(11, 8000))],
+    script: /^problem: Session timeout \(8 s\) expired in group "billing": no heartbeat for 9 s \|/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('worker', 0, heartbeat(1, 'a'), heartbeat(10, 'a', 25), joinsWithSession(11, 10_000))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a consumer notices by itself that its session expired; not a new process on another connection',
+    trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a'), joinsWithSession(11, 8000))],
+    script: /timeout \(8 s\) expired .* no heartbeat for 10 s \| .* The consumer then joined as a new member\./,
+    nearMiss: [connectionOnPort('worker', 0, heartbeat(1, 'a')), connectionOnPort('worker', 1, joinsWithSession(11, 8000))],
   },
   {
     code: 'group-unsettled',
@@ -366,8 +405,9 @@ export const groupScenes: readonly Scene[] = [
     about: 'all members are removed after their session timeout; not members that were silent for less',
     trigger: [removed('a', 0, 50), removed('b', 1, 60)],
     script:
-      'problem: Group "billing" lost 2 members after up to 58 s without a heartbeat | The coordinator of group "billing" removed clients "a" and "b", which had sent it no request for up to 58 s. ' +
-      'The session timeout is 45 s. The capture shows no member that stayed in the group.',
+      'problem: Session timeout (45 s) expired twice in group "billing": no heartbeat for 58 s | ' +
+      'Clients "a" and "b" of group "billing" sent neither a heartbeat nor a commit for up to 58 s. The session timeout is 45 s. ' +
+      'The coordinator had removed the members, and responded with UNKNOWN_MEMBER_ID. The capture shows no accepted commit of the group.',
     also: ['request-refused'],
     nearMiss: [removed('a', 0, 40), removed('b', 1, 46)],
   },
@@ -375,7 +415,8 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'one member is removed and another stays; not a member whose heartbeat is accepted',
     trigger: [connectionOnPort('a', 0, heartbeat(1, 'a'), heartbeat(61, 'a', 25)), staying],
-    script: /^notice: Group "billing" lost 1 member after 60 s without .* for 60 s\. Probably that exceeded the session timeout\.$/,
+    script:
+      /^problem: The coordinator ended a session of group "billing" after 60 s without a heartbeat \| .* does not show the session timeout\./,
     also: ['request-refused'],
     nearMiss: [connectionOnPort('a', 0, heartbeat(1, 'a'), heartbeat(61, 'a')), staying],
   },
@@ -383,9 +424,9 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'a member gives a reason and settles; rejoins hours apart are no loop',
     trigger: [
-      connectionOnPort('worker', 0, join(1, 1), leave(6, 'member-1', 'poll timeout'), join(7, 3), leave(12), join(13, 5), heartbeat(73)),
+      connectionOnPort('worker', 0, join(1, 1), leave(6, 'member-1', 'unsubscribed'), join(7, 3), leave(12), join(13, 5), heartbeat(73)),
     ],
-    script: /twice\. .* The consumer gave the reason "poll timeout"\. The group was then stable for 1 min\.$/,
+    script: /twice\. .* The consumer gave the reason "unsubscribed"\. The group was then stable for 1 min\.$/,
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
   },
   {
@@ -406,7 +447,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'sessions expire',
     trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a', 25), join(2, 3, 'b'), heartbeat(50, 'b', 25), join(51, 5, 'c'))],
-    script: /"worker" on 10.0.0.9 was removed and rejoined twice\. .* silent for longer than its session timeout once\.$/,
+    script: /^problem: Session timeout \(45 s\) expired in group "billing": no heartbeat for 48 s \| .* rebalanced twice in 49 s\.$/,
     also: ['request-refused'],
     nearMiss: [
       connectionOnPort(
@@ -433,7 +474,7 @@ export const groupScenes: readonly Scene[] = [
         handshake: false,
       },
     ],
-    script: /rebalanced twice in 7 s.*max.poll.interval.ms\.$/,
+    script: /twice without closing, as after a poll timeout \(5 s\) \| .* rebalanced twice in 7 s\./,
     nearMiss: [
       connectionOnPort(
         'worker',

@@ -8,6 +8,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { wouldShow } from '../coverage.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
+import { sessionTimeoutOf, shortestSessionMillis } from './timeouts.ts';
 
 /** The capture sees a heartbeat a little before or after the coordinator does. */
 const TOLERANCE_MILLIS = 1000;
@@ -54,7 +55,7 @@ function expiriesIn(cluster: Cluster, silent: readonly Member[], rebalances: rea
     if (member.protocol !== 'classic' && partitions.length > 0) {
       for (const partition of partitions) interned(owners, partition, () => []).push({ member, partitions });
     } else if (member.assignment?.partitions !== 0) {
-      const rebalance = firstAfterTimeout(member, latestFirst);
+      const rebalance = firstAfterTimeout(cluster, member, latestFirst);
       if (rebalance !== undefined) expiries.set(member, { member, rebalance, partitions });
     }
   }
@@ -69,9 +70,14 @@ function expiriesIn(cluster: Cluster, silent: readonly Member[], rebalances: rea
   return [...expiries.values()];
 }
 
-function firstAfterTimeout(member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
-  const { latest, sessionTimeoutMillis } = member;
-  const rebalance = lastWhere(latestFirst, ({ first }) => elapsed(latest.last, first) >= sessionTimeoutMillis - TOLERANCE_MILLIS);
+function firstAfterTimeout(cluster: Cluster, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
+  const firstAfter = (millis: number) =>
+    lastWhere(latestFirst, ({ first }) => elapsed(member.latest.last, first) >= millis - TOLERANCE_MILLIS);
+  const stated = sessionTimeoutOf(cluster, member);
+  // If the timeout is unknown, an earlier rebalance counts too, unless a member that joined or left explains it.
+  const earliest = stated === null && member.protocol !== 'classic' ? firstAfter(shortestSessionMillis(member)) : undefined;
+  const isUnexplained = earliest?.left.length === 0 && !earliest.participants.some(({ isNew }) => isNew);
+  const rebalance = isUnexplained ? earliest : firstAfter(stated?.millis ?? member.sessionTimeoutMillis);
   // A classic group forms no generation while it still counts on a member.
   const isNext = !rebalance?.isClassic || rebalance.generation === member.generation + 1;
   return isNext && isSilentIn(member, rebalance) ? rebalance : undefined;

@@ -1,0 +1,22 @@
+import { grouped, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import type { Partition } from '../../entities/topics.ts';
+import * as say from '../say.ts';
+
+export interface PartitionOffset {
+  readonly partition: Partition;
+  readonly offset: number;
+}
+
+/** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
+export function offsetsInPartitions(all: readonly PartitionOffset[]): Message {
+  return say.listed(grouped(all, ({ partition }) => partition.topic).map(inOneTopic));
+}
+
+function inOneTopic(all: readonly [PartitionOffset, ...PartitionOffset[]]): Message {
+  const [{ offset, partition }] = all;
+  if (unique(all, (each) => each.offset).length === 1)
+    return message`offset ${offset} in ${say.partitions(all.map((each) => each.partition))}`;
+  const sorted = all.toSorted((one, other) => one.partition.index - other.partition.index);
+  return message`${say.listed(sorted.map((each) => message`offset ${each.offset} in partition ${each.partition.index}`))} of ${say.topic(partition.topic)}`;
+}

@@ -1,0 +1,125 @@
+import { maxOf } from '../../../base/collections.ts';
+import { keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
+import { elapsed, isAfter } from '../../../origin/instants.ts';
+import type { Origin } from '../../../origin/origin.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import type { Membership } from '../../entities/memberships.ts';
+import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { secondsOf } from '../../model/series.ts';
+import { AUTO_COMMIT_MILLIS } from '../consumers/commit-rhythm.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
+import { wouldShowClosing } from '../coverage.ts';
+import { successorOf, timeoutSourceOf } from './timeouts.ts';
+
+// A consumer leaves its group by itself if its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`), and joins
+// again with the next poll. Only some clients state that reason (KIP-800). The others are recognised by these signs:
+//
+// - The process kept running: it joined again on the same connection, or kept that connection open.
+// - It left one poll interval after it got records or partitions. That is enough.
+// - Otherwise it left later than that, while records were waiting and its commits had stopped advancing. That makes a timeout probable.
+//   librdkafka fetches in the background, so its Fetch requests don't show when the application polled.
+
+const POLL_KEY = 'max.poll.interval.ms';
+/** A poll may come a little before or after a Fetch response, and librdkafka checks the interval only twice a second. */
+const TOLERANCE_MILLIS = 750;
+/** A consumer that is being closed disconnects within this time after it left. */
+const SHUTDOWN_MILLIS = 2000;
+
+/** A member that left because its application did not poll in time. */
+export interface PollTimeout {
+  readonly member: Member;
+  /** The request with which it left. */
+  readonly origin: Origin;
+  /** Its `max.poll.interval.ms`; null if the capture doesn't show it. */
+  readonly intervalMillis: number | null;
+  /** The time until it left, from the event that is the best estimate of its last poll; null if the capture has none. */
+  readonly wait: Wait | null;
+  /** The consumer gave that reason, or left exactly one interval after it got records or partitions. */
+  readonly isCertain: boolean;
+}
+
+export interface Wait {
+  readonly since: 'fetch' | 'assignment';
+  readonly millis: number;
+}
+
+export function pollTimeoutsOf(cluster: Cluster, { group, members }: Membership): PollTimeout[] {
+  const lags = offsetsByGroup(cluster).get(group) ?? [];
+  const candidates = members.flatMap((member) => pollTimeoutOf(cluster, member, lags) ?? []);
+  // The log end offset is out of date while a consumer doesn't fetch, so one timeout with records waiting is enough for a client.
+  const busy = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain || !isIdle(lags, origin) ? origin.client : [])));
+  return candidates.filter(({ origin }) => busy.has(origin.client));
+}
+
+function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly CommittedOffset[]): PollTimeout | null {
+  const { end } = member;
+  if (end?.how !== 'left' || member.protocol === 'share') return null;
+  const { origin, reason } = end;
+  if (reason === null ? !keptRunning(cluster, member, origin) : !/poll/i.test(reason)) return null;
+
+  const waits = waitsOf(member, origin);
+  const intervalMillis = pollIntervalOf(cluster, member, waits, reason !== null);
+  const exact = intervalMillis === null ? undefined : waits.find((wait) => lastsFor(wait, intervalMillis));
+  const wait = exact ?? waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS) ?? null;
+  const timeout = { member, origin, intervalMillis, wait };
+  if (reason !== null) return { ...timeout, isCertain: true };
+  const isProbable = successorOf(cluster, member) !== undefined && mayHaveExceeded(timeout, lags);
+  return exact || isProbable ? { ...timeout, isCertain: exact !== undefined } : null;
+}
+
+function keptRunning(cluster: Cluster, member: Member, leave: Origin): boolean {
+  if (successorOf(cluster, member) !== undefined) return true;
+  return wouldShowClosing(cluster) && elapsed(leave.first, connectionOf(cluster, leave)?.ended ?? cluster.capture.end) >= SHUTDOWN_MILLIS;
+}
+
+function waitsOf({ fetchedBeforeLeaving: fetched, assignment, origin, isNew }: Member, leave: Origin): Wait[] {
+  // An earlier Fetch belongs to the previous membership.
+  const hasFetched = fetched !== null && !(isNew && isAfter(origin.first, fetched));
+  const assigned = assignment?.since ?? (isNew ? origin.last : null);
+  return [
+    ...(hasFetched ? [{ since: 'fetch', millis: elapsed(fetched, leave.first) } as const] : []),
+    ...(assigned ? [{ since: 'assignment', millis: elapsed(assigned, leave.first) } as const] : []),
+  ];
+}
+
+function lastsFor({ millis }: Wait, intervalMillis: number): boolean {
+  return Math.abs(millis - intervalMillis) <= Math.min(TOLERANCE_MILLIS, intervalMillis / 4);
+}
+
+/** The rebalance timeout of a join, if the client library sends its poll interval in that field. */
+function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[], hasReason: boolean): number | null {
+  const source = timeoutSourceOf(cluster, member);
+  if (source === undefined) return null;
+  const { pollIntervalMillis, sessionTimeoutMillis, latest } = source;
+  const software = cluster.profiles.of(latest.client)?.software ?? [];
+  const identity = { clientId: latest.client.id, software: software.length > 0 ? software : null };
+  if (libraryOf(identity) !== null) return keyInLibrary(identity, POLL_KEY) === POLL_KEY ? pollIntervalMillis : null;
+  // aiokafka sends its session timeout there by default, and version 0 of JoinGroup has no such field.
+  const isOwnValue = pollIntervalMillis !== sessionTimeoutMillis || hasReason || waits.some((wait) => lastsFor(wait, pollIntervalMillis));
+  return isOwnValue ? pollIntervalMillis : null;
+}
+
+/** Whether nothing shows that the consumer polled within its last interval. */
+function mayHaveExceeded(
+  { member, origin, intervalMillis, wait }: Omit<PollTimeout, 'isCertain'>,
+  lags: readonly CommittedOffset[],
+): boolean {
+  if (wait === null && member.isNew) return false;
+  const leftAt = secondsOf(origin.first);
+  const own = lags.filter(({ committer }) => committer?.client === origin.client);
+  // Without any record or commit, only the length of the membership suggests a timeout.
+  const hasWorked = lags.length > 0 || member.fetchedBeforeLeaving !== null;
+  if (!hasWorked && wait !== null && wait.millis > 2 * (intervalMillis ?? 0)) return false;
+  // An automatic commit may follow the last poll, and a consumer commits once more when it gives up its partitions.
+  const to = leftAt - TOLERANCE_MILLIS / 1000;
+  const from = Math.min(to, leftAt - ((intervalMillis ?? 0) - AUTO_COMMIT_MILLIS - TOLERANCE_MILLIS) / 1000);
+  return !own.some(({ committed }) => (committed.at(to) ?? 0) > (committed.at(from) ?? committed.first?.value ?? 0));
+}
+
+/** Whether the group had committed all records when a member left. */
+function isIdle(lags: readonly CommittedOffset[], leave: Origin): boolean {
+  const known = lags.filter((lag) => knownSince(lag) !== null);
+  return known.length > 0 && maxOf(known, (lag) => lagAt(lag, secondsOf(leave.first))) <= MAX_UNSEEN_MARKERS;
+}

@@ -1,0 +1,62 @@
+import { indexed, lastWhere } from '../../../base/collections.ts';
+import { isAfter } from '../../../origin/instants.ts';
+import { groupOfMember, memberships } from '../../entities/memberships.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { endOf } from './rejoins.ts';
+
+// The timeouts of a member. Only a join states them, so for a member that joined before the capture they come from a later join.
+
+/** The default of `group.min.session.timeout.ms`. */
+const MIN_SESSION_MILLIS = 6000;
+/** The longest default heartbeat interval, that of `group.consumer.heartbeat.interval.ms`. */
+const HEARTBEAT_INTERVAL_MILLIS = 5000;
+
+export interface Timeout {
+  readonly millis: number;
+  /** False if only another client of the group stated it. */
+  readonly isOwn: boolean;
+}
+
+const statingMembers = derived((cluster) => {
+  const all = Array.from(memberships(cluster).values(), ({ group, members }) => {
+    const stating = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
+    return [group, { first: stating[0], byClient: indexed(stating, ({ origin }) => origin.client) }] as const;
+  });
+  return new Map(all);
+});
+
+/** The member whose join states the timeouts of this one: itself, another membership of its client, or else any member of its group. */
+export function timeoutSourceOf(cluster: Cluster, member: Member): Member | undefined {
+  if (member.hasStatedTimeouts) return member;
+  const stating = statingMembers(cluster).get(groupOfMember(cluster, member));
+  return successorOf(cluster, member) ?? stating?.byClient.get(member.latest.client)?.[0] ?? stating?.first;
+}
+
+/** Null if the capture doesn't show it. Only classic members state it; for the others the broker sets it (KIP-848). */
+export function sessionTimeoutOf(cluster: Cluster, member: Member): Timeout | null {
+  const source = timeoutSourceOf(cluster, member);
+  if (source?.protocol !== 'classic' || (member.protocol ?? 'classic') !== 'classic') return null;
+  return { millis: source.sessionTimeoutMillis, isOwn: source.latest.client === member.latest.client };
+}
+
+/** The shortest silence that can end a session whose timeout is unknown. */
+export function shortestSessionMillis({ heartbeatIntervalMillis }: Member): number {
+  return Math.max(MIN_SESSION_MILLIS, 2 * (heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS));
+}
+
+const joinsByConnection = derived((cluster) => {
+  const joined = [...cluster.groups.members()].filter(({ isNew }) => isNew);
+  return indexed(joined.reverse(), connectionKey);
+});
+
+/** The next membership on the same connection, which shows that the process kept running. */
+export function successorOf(cluster: Cluster, member: Member): Member | undefined {
+  const origin = endOf(member);
+  const latestFirst = joinsByConnection(cluster).get(connectionKey({ groupId: member.groupId, origin })) ?? [];
+  return lastWhere(latestFirst, (each) => isAfter(each.origin.first, origin.first));
+}
+
+function connectionKey({ groupId, origin }: Pick<Member, 'groupId' | 'origin'>): string {
+  return `${origin.endpoint} ${origin.server} ${groupId}`;
+}

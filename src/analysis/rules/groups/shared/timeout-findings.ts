@@ -1,0 +1,186 @@
+import { indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
+import { elapsed, isAfter, type Span, spanOf } from '../../../../origin/instants.ts';
+import type { Client, Origin } from '../../../../origin/origin.ts';
+import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
+import { failuresOf } from '../../../entities/failures.ts';
+import type { Group } from '../../../entities/groups.ts';
+import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
+import { offsetsByGroup } from '../../../entities/offsets.ts';
+import { positionsByClient } from '../../../entities/positions.ts';
+import type { Finding, Sentences } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
+import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
+import type { Removal } from '../../../inference/groups/removals.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import { groupFields, rebalanced } from './group-findings.ts';
+
+// The findings of `group-unsettled` about members that lost their membership to a timeout.
+
+/** What a consumer gets for requests that it sends under a membership that has ended. */
+const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
+
+/** The rebalances of consumers that kept rejoining. */
+export interface LoopRebalances {
+  readonly span: CountedSpan;
+  /** A sentence if the group was stable for long afterwards. */
+  readonly settled: Message | false;
+}
+
+/** An expired session is a problem, because nobody read the member's partitions meanwhile, unless it had none. */
+export function describeRemovals(
+  cluster: Cluster,
+  membership: Membership,
+  removals: NonEmpty<Removal>,
+  loop: LoopRebalances | null,
+): Finding {
+  const { group } = membership;
+  const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
+  const { member, millis, timeout } = longest;
+  const span = spanOf(removals.flatMap((each) => [each, each.origin]));
+  const { text, ...fields } = commonFields(cluster, membership, removals, span, loop);
+  const { clients, errors } = fields.about;
+
+  const silence = message`${removals.length > 1 ? 'up to ' : ''}${say.duration(millis)}`;
+  const limit = timeout && say.duration(timeout.millis);
+  const sessions = message`${removals.length === 1 ? 'a session' : say.counted(removals.length, 'session')} of ${say.group(group)}`;
+  const title = limit
+    ? message`session timeout (${limit}) expired${removals.length > 1 ? message` ${say.times(removals.length)}` : ''} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`
+    : message`the coordinator ended ${sessions} after ${say.duration(millis)} without a heartbeat`;
+  const blockedMillis = sumOf(removals, (each) => (each.member.assignment?.partitions === 0 ? 0 : each.millis));
+  return {
+    title,
+    text: [
+      message`${say.clients(clients)} of ${say.group(group)} sent neither a heartbeat nor a commit for ${silence}`,
+      limit
+        ? message`${timeout.isOwn ? 'the session timeout is' : 'another member has a session timeout of'} ${limit}`
+        : message`the capture does not show the session timeout`,
+      errors.length > 0
+        ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.listed(errors.map(say.error))}`
+        : message`the consumer then joined as a new member`,
+      member.end?.origin === member.origin &&
+        message`the request before that silence got this error too, so the member had been removed before it`,
+      ...text,
+    ],
+    probableCause: !limit && message`that exceeded the session timeout`,
+    action:
+      'Find out why the heartbeats stopped: a slow handler in a library that sends none meanwhile, such as KafkaJS, a blocked event loop, ' +
+      'a garbage collection pause or the network. Send heartbeats from a slow handler, or raise the session timeout. ' +
+      'Static members, and librdkafka with group.protocol=consumer, also stop their heartbeats when they exceed max.poll.interval.ms.',
+    ...fields,
+    harm: blockedMillis > 0 ? { kind: 'blocked', clients: clients.length, millis: blockedMillis / clients.length, effect: title } : null,
+  };
+}
+
+/** A single timeout that is only probable is a notice. */
+export function describePollTimeouts(
+  cluster: Cluster,
+  membership: Membership,
+  timeouts: NonEmpty<PollTimeout>,
+  loop: LoopRebalances | null,
+): Finding {
+  const { group } = membership;
+  const isCertain = timeouts.some((each) => each.isCertain);
+  const intervals = unique(timeouts, ({ intervalMillis }) => intervalMillis).flatMap((millis) =>
+    millis === null ? [] : [say.duration(millis)],
+  );
+  const reason = timeouts.map(({ member }) => member.end?.reason).find(Boolean);
+  // The last poll is not in the capture. It came after the member's latest rebalance.
+  const span = spanOf(timeouts.map(({ member, origin }) => ({ first: member.steadySince, last: origin.last })));
+  const { text, ...fields } = commonFields(cluster, membership, timeouts, span, loop);
+  const { clients } = fields.about;
+
+  const who = clients.length === 1 ? message`a consumer` : say.counted(clients.length, 'consumer');
+  const value = intervals.length > 0 ? message` (${say.listed(intervals)})` : '';
+  const often = timeouts.length > 1 ? message` ${say.times(timeouts.length)}` : '';
+  const title = isCertain
+    ? message`${who} of ${say.group(group)} exceeded max.poll.interval.ms${value}${often}`
+    : message`${who} left ${say.group(group)}${often} without closing, as after a poll timeout${value}`;
+  return {
+    title,
+    text: [
+      message`${say.clients(clients)} left ${say.group(group)}${often}${reason ? message` with the reason ${say.quoted(reason)}` : ', but kept running'}`,
+      waitSentence(timeouts),
+      intervals.length > 0
+        ? message`its max.poll.interval.ms is ${say.listed(intervals)}`
+        : message`the capture does not show the value of max.poll.interval.ms`,
+      ...text,
+    ],
+    probableCause: !isCertain && message`the application exceeded max.poll.interval.ms`,
+    action:
+      'Process the records of one poll sooner: lower max.poll.records, or speed up the handler. Otherwise raise max.poll.interval.ms.',
+    ...fields,
+    proof: timeouts[0].origin.first,
+    harm:
+      isCertain || timeouts.length > 1
+        ? { kind: 'blocked', clients: clients.length, millis: elapsed(span.first, span.last), effect: title }
+        : null,
+  };
+}
+
+/** `it left 15.1 s after its last Fetch that returned records` */
+function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
+  const waits = timeouts.flatMap(({ wait }) => wait ?? []);
+  const afterFetch = waits.filter(({ since }) => since === 'fetch');
+  const shown = afterFetch.length > 0 ? afterFetch : waits;
+  if (shown.length === 0) return null;
+  const shortest = shown.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
+  const longest = maxOf(shown, ({ millis }) => millis);
+  const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
+  const often = shown.length < timeouts.length ? message`${say.times(shown.length)} ` : timeouts.length > 1 ? 'each time ' : '';
+  return message`${often}the consumer left ${time} after ${afterFetch.length > 0 ? 'its last Fetch that returned records' : 'it got its partitions'}`;
+}
+
+const failuresByGroup = derived((cluster) => indexed(failuresOf(cluster), ({ group }) => group));
+
+/** The fields that both kinds of timeout have. `text` describes the consequences. */
+function commonFields(
+  cluster: Cluster,
+  membership: Membership,
+  timeouts: NonEmpty<{ readonly origin: Origin }>,
+  span: Span,
+  loop: LoopRebalances | null,
+) {
+  const { group } = membership;
+  const clients = unique(timeouts, ({ origin }) => origin.client);
+  const affected = new Set(clients);
+  const refusals = (failuresByGroup(cluster).get(group) ?? []).filter(
+    ({ code, origin }) => formerMemberErrors.has(code) && affected.has(origin.client),
+  );
+  const hasCommits = (offsetsByGroup(cluster).get(group) ?? []).some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
+  const rereads = rereadsOf(cluster, group, clients, timeouts[0].origin);
+  const records = sumOf(rereads, ({ offsetsAgain }) => offsetsAgain);
+  const text: Sentences = [
+    !hasCommits && message`the capture shows no accepted commit of the group`,
+    records > 0 &&
+      message`${say.counted(records, 'record')} ${records === 1 ? 'was' : 'were'} fetched again, from ${offsetsInPartitions(rereads)}`,
+    loop && rebalanced(group, loop.span),
+    loop?.settled,
+  ];
+  return {
+    text,
+    about: {
+      groups: [group],
+      topics: unique(rereads, ({ partition }) => partition.topic),
+      clients,
+      errors: unique(refusals, ({ code }) => code),
+    },
+    count: timeouts.length,
+    ...spanOf(loop ? [span, loop.span.last] : [span]),
+    // Without a commit, the group's lag goes on growing.
+    ...(!hasCommits && { until: cluster.capture.end }),
+    ...groupFields(membership),
+    subjects: [group, ...clients],
+  };
+}
+
+/** Where the clients went back to earlier offsets after the request `since`. */
+function rereadsOf(cluster: Cluster, group: Group, clients: readonly Client[], since: Origin) {
+  return clients
+    .flatMap((client) => positionsByClient(cluster).get(client) ?? [])
+    .flatMap(({ reread, partition, offsetsAgain, group: own }) => {
+      const isAfterTimeout = reread !== null && offsetsAgain > 0 && (own ?? group) === group && isAfter(reread.last, since.first);
+      return isAfterTimeout ? { offset: reread.offset, partition, offsetsAgain } : [];
+    });
+}
