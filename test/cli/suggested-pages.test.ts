@@ -45,7 +45,7 @@ async function missingFromPages(file: string): Promise<{ readonly pages: number;
 }
 
 const cases: readonly (readonly [file: string, code: string, options: readonly string[], commands: RegExp])[] = [
-  [STUCK, 'consumer-stuck', [], /^Details: describe --group \S+ \S+\nEvidence: -f line --api Fetch /],
+  [STUCK, 'consumer-stuck', [], /^Details: describe --group \S+ \S+\nEvidence: show record:signups-1@9 --show-records /],
   [STUCK, 'consumer-stuck', ['--redact=k'], /^Details: -f line --api Fetch --full [^\n]*--redact \S+$/],
   [INCIDENT, 'change-broke-requests', [], /^Details: describe --topic invoices \S+$/],
   [INCIDENT, 'change-broke-requests', ['--until', '+25s'], /^Details: describe --topic invoices --until \+25s \S+$/],
@@ -69,7 +69,7 @@ for (const [file, code, options, commands] of cases) {
 
 test.serial('NDJSON keeps the command for the evidence, and has no page', async (t) => {
   const { stdout } = await runCli(['summary', '--rows', 'finding', STUCK]);
-  t.regex(stdout, /"see":\["-f","line","--api","Fetch"/);
+  t.regex(stdout, /"see":\["show","record:signups-1@9"/);
   t.notRegex(stdout, /"describe"/);
 });
 

@@ -3,7 +3,7 @@ import type { Client, Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import type { Group } from '../entities/groups.ts';
-import type { Topic } from '../entities/topics.ts';
+import type { Partition, Topic } from '../entities/topics.ts';
 import type { NamedResource } from '../model/errors.ts';
 
 /**
@@ -17,6 +17,8 @@ type View =
   | { readonly view: 'lines'; readonly apis?: Iterable<number> }
   /** `trace` also shows connects, closes and stalls, which are not exchanges. */
   | { readonly view: 'trace' | 'timeline' }
+  /** One record, from the first Fetch response that has it. */
+  | { readonly view: 'record'; readonly partition: Partition; readonly offset: number }
   /** Tables show offsets as of the end of the capture, or as of the earlier time `asOf`. */
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 

@@ -4,7 +4,7 @@ import { isoTime } from '../../contract/time.ts';
 import { elapsed } from '../../origin/instants.ts';
 import { RECOVERY_MILLIS } from '../../origin/timings.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
-import { apiKeysOf, apiNames, PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { apiKeysOf, apiNames, FETCH, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { Group } from '../entities/groups.ts';
@@ -50,6 +50,15 @@ export function suggestion(finding: Finding, scope: Scope): Command | null {
       const command = ['-f', 'line', '--api', names.length === 0 || names.includes(undefined) ? 'all' : names.join()];
       const added = [...widthOf(evidence), ...topicOf(finding, apis, scope), ...filters, ...timeOf(finding, evidence, scope)];
       return commandOf(command, own, added);
+    }
+    case 'record': {
+      const { partition, offset } = evidence;
+      const words = ['show', `record:${partition.topic.name}-${partition.index}@${offset}`, '--show-records'];
+      return {
+        words,
+        options: [],
+        whenRedacted: suggestion({ ...finding, evidence: { ...evidence, view: 'lines', apis: [FETCH] } }, scope),
+      };
     }
     case 'trace':
       return commandOf(['trace'], own, [...filters, ...timeOf(finding, evidence, scope)]);

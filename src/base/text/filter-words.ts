@@ -15,6 +15,8 @@ export type OptionWords = readonly [option: string, value?: string];
 export interface Command {
   readonly words: readonly string[];
   readonly options: readonly OptionWords[];
+  /** The command to suggest in redacted output instead, if the words have a name in them. */
+  readonly whenRedacted?: Command | null;
 }
 
 /** Converts the library's filter object to command-line options. */
@@ -66,7 +68,8 @@ export function argumentsOf({ words, options }: Command): string[] {
 }
 
 /** The command to suggest in redacted output. Pseudonyms would match nothing, so options with names or addresses are left out. */
-export function redactedCommand({ words, options }: Command): Command {
+export function redactedCommand(command: Command): Command {
+  const { words, options } = command.whenRedacted ?? command;
   return { words, options: [...options.filter((option) => !isIdentifying(...option)), ['--redact']] };
 }
 

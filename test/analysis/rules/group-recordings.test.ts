@@ -5,7 +5,32 @@ import { findingsIn } from './scene.ts';
 const cases: [recording: string, code: string, expected: RegExp][] = [
   ['flink-restored-from-savepoint', 'clients-fenced', /^notice: .* repeated the commit .* restored from a checkpoint or savepoint\.$/],
   ['flink-restored-from-savepoint', 'request-refused', /^$/],
-  ['members-paused', 'group-unsettled', /^problem: .* removed clients .* no request for up to 22.6 s\. The session timeout is 10 s\./],
+  ['members-paused', 'group-unsettled', /^problem: Clients .* nor a commit for up to 22.6 s\. The session timeout is 10 s\./],
+  [
+    'handler-outlasts-the-session',
+    'group-unsettled',
+    /^problem: Client "transcoder" .* for 36 s\. The session timeout is 30 s\..* UNKNOWN_MEMBER_ID\..*$/,
+  ],
+  [
+    'batch-outlasts-the-poll-interval',
+    'group-unsettled',
+    /^problem: .* 3 times .* left 15.1 s after its last Fetch .* max.poll.interval.ms is 15 s\..* 1,871 records were fetched again, from offset 0 in partitions 0, 1 and 2 .*$/,
+  ],
+  [
+    'record-in-another-format',
+    'consumer-stuck',
+    /^problem: .* offset 311 in partition 1 .* up to offset 357\..* partitions 0 and 2 .* advanced\..*$/,
+  ],
+  [
+    'bad-record-in-another-partition',
+    'consumer-stuck',
+    /offset 23 in partition 0, offset 13 in partition 1 and offset 16 in partition 2 .* cannot tell/,
+  ],
+  [
+    'static-members-killed',
+    'rebalance-slow',
+    /^notice: Client "billing-1" closed its connection without leaving .*\nnotice: Client "search-1" closed/,
+  ],
   ['members-paused', 'request-refused', /^notice: Heartbeat .* failed twice with UNKNOWN_MEMBER_ID/],
   // The group rebalanced after 21.2 s, and committed 2 s later.
   ['members-paused', 'consumer-stopped', /^notice: .* for 23.1 s\./],

@@ -221,7 +221,7 @@ export const trafficScenes: readonly Scene[] = [
       ),
     ],
     script:
-      'problem: Group "billing" is stuck at offset 7 of topic "orders" | Client "reader" of group "billing" is stuck at offset 7 in partition 0 of topic "orders". The client fetched that offset 10 times in 8.9 s. There are 44 records waiting. Probably the application fails on a record.',
+      'problem: Group "billing" is stuck at offset 7 in partition 0 of topic "orders" | Client "reader" of group "billing" is stuck at offset 7 in partition 0 of topic "orders". The client fetched that offset 10 times in 8.9 s. There are 44 records waiting. Probably the application fails on a record.',
     nearMiss: [consumerConnection(everySecond(10, (n) => reads(n, 7, 0, 7)))],
   },
   {

@@ -1,28 +1,34 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import type { Partition } from '../../entities/topics.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { readerKey } from '../../inference/consumers/consumers.ts';
+import { offsetsInPartitions, type PartitionOffset } from '../../findings/wording/partition-offsets.ts';
+import { type CommitBlock, commitBlocksOf } from '../../inference/consumers/commit-blocks.ts';
+import { lengthOf } from '../../inference/consumers/commit-rhythm.ts';
+import { RESTART_SECONDS, readerKey } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, positionsOfReader } from '../../inference/consumers/readers.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Reread } from '../../model/fetch-position.ts';
-import { secondsOf } from '../../model/series.ts';
+import { instantAt, secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
-import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
+import { aboutConsumers, countedPartitions, fullNames, shortName } from './shared/wording.ts';
 
 /** Rebalances and ordinary retries read the same offset fewer times than this, or for a shorter time. */
 const MIN_READS = 5;
 const MIN_MILLIS = 5000;
 /** Retries that get past the record within this time are harmless. */
 const RETRY_MILLIS = 30_000;
+
+const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
 interface Stuck extends Reread {
   readonly position: FetchPosition;
@@ -35,9 +41,9 @@ export const consumerStuck: Rule = {
   code: 'consumer-stuck',
   docs: {
     title: 'Consumer stuck at one offset',
-    what: 'A consumer fetches the same offset again and again.',
+    what: 'A consumer fetches the same offset again and again, or it has fetched the records of a partition but commits only its other partitions.',
     causes: [
-      'The application fails on one record, and then seeks back or restarts.',
+      'The application fails on one record, for example because it cannot deserialize it. It then seeks back, restarts or stops committing.',
       'A system that the application writes to is unavailable, and the application retries.',
       'Each rebalance sends the consumer back to its committed offset.',
     ],
@@ -53,8 +59,17 @@ export const consumerStuck: Rule = {
     );
     const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.origin.client.serial, position.topic, isOver];
     for (const same of grouped(all, keyOf)) yield describe(cluster, same);
+    const reread = new Set(all.flatMap(({ group, position, isOver }) => (isOver ? [] : placeKey(group, position.partition))));
+    const blocks = [...commitBlocksOf(cluster)].filter(
+      ({ committedOffset: { group, partition } }) => !reread.has(placeKey(group, partition)),
+    );
+    for (const same of grouped(blocks, ({ committedOffset: { group, topic } }) => [group, topic])) yield describeBlocks(same);
   },
 };
+
+function placeKey(group: Group | null, { topic, index }: Partition): string {
+  return `${group?.serial} ${topic.likely.serial} ${index}`;
+}
 
 function* seekingBack(cluster: Cluster): Generator<Stuck> {
   const rereads = positionsOf(cluster)
@@ -136,23 +151,27 @@ function harmOf({ first, last, isOver }: Stuck): Harm | null {
 function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
   const [stuck] = same;
   const { position, offset, count, first, last, isRestart, isOver } = stuck;
-  const { origin, topic, partition } = position;
+  const { origin, topic } = position;
   const consumer = { origin, group: stuck.group };
   const about = { ...aboutConsumers([consumer]), topics: [topic] };
-  const waiting = (partition.log?.highWatermark.value ?? offset) - offset;
-  const others = new Set(same.map((each) => each.position.partition)).size - 1;
+  const places = [
+    ...new Map(same.map((each) => [each.position.partition, { partition: each.position.partition, offset: each.offset }])).values(),
+  ];
+  const waiting = sumOf(places, (each) => (each.partition.log?.highWatermark.value ?? each.offset) - each.offset);
   const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
   const isPast = isOver || elapsed(last, cluster.capture.end) > longestPause(stuck);
 
-  const isStuckAt = message`${isPast ? 'was' : 'is'} stuck at offset ${offset}`;
-  const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
+  // Each restart may have another client id.
+  const selection = isRestart ? { resource: topic } : { clients: about.clients };
+  const isStuck = message`${isPast ? 'was' : 'is'} stuck`;
+  const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} ${places.length === 1 ? 'that offset' : 'those offsets'} ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
   return findingFrom([origin], {
-    title: message`${shortName(consumer)} ${isStuckAt} of ${say.topic(topic)}`,
+    title: message`${shortName(consumer)} ${isStuck} ${whereStuck(places)}`,
     text: [
-      message`${fullNames([consumer])} ${isStuckAt} in ${say.partitions([partition])}`,
+      message`${fullNames([consumer])} ${isStuck} at ${offsetsInPartitions(places)}`,
       message`${reads}${isOver ? ', and then moved on' : ''}`,
       !isOver && waiting > 1 && message`there are ${say.counted(waiting, 'record')} waiting`,
-      others > 0 && message`the same happened in ${say.counted(others, 'other partition')}`,
+      mayFail && places.length > 1 && message`the capture cannot tell in which of these partitions the cause is`,
     ],
     probableCause: mayFail && message`the application ${isPast ? 'failed' : 'fails'} on a record`,
     // A record that crashes the application also causes its restarts.
@@ -161,9 +180,64 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
     count,
     ...spanOf(same),
     resource: topic,
-    // Each restart may have another client id.
-    evidence: { view: 'lines', apis: [FETCH], ...(isRestart ? { resource: topic } : { clients: about.clients }) },
+    evidence:
+      mayFail && places.length === 1
+        ? { view: 'record', partition: position.partition, offset, ...selection }
+        : { view: 'lines', apis: [FETCH], ...selection },
     harm: harmOf(stuck),
     subjects: [origin.client, ...about.groups],
+  });
+}
+
+/** For titles: `at offset 9 in partition 1 of topic "a"`, `in 3 partitions of topic "a"` */
+function whereStuck(places: readonly PartitionOffset[]): Message {
+  return places.length === 1
+    ? message`at ${offsetsInPartitions(places)}`
+    : message`in ${countedPartitions(places.map(({ partition }) => partition))}`;
+}
+
+/** A sentence on why the capture can't show that a block is a problem; null if it can. */
+function doubtAbout(block: CommitBlock): Message | null {
+  const { survivedRestart, isFetching, isOverdue } = block;
+  if (survivedRestart) return null;
+  if (!isFetching) return lengthOf(block) < RESTART_SECONDS ? message`the capture is too short to tell this from a paused partition` : null;
+  if (!isOverdue) return message`the capture cannot tell whether the consumer just commits this partition rarely`;
+  return lengthOf(block) * 1000 < RETRY_MILLIS ? message`the capture is too short to tell this from a slow record` : null;
+}
+
+/** `blocks` are of one group and topic. */
+function describeBlocks(blocks: NonEmpty<CommitBlock>): Finding {
+  const block = blocks.find((each) => doubtAbout(each) === null) ?? blocks[0];
+  const { committedOffset, offset, position, advanced, survivedRestart, isFetching } = block;
+  const { group, topic, partition } = committedOffset;
+  const consumer = { origin: position.origin, group };
+  const about = { ...aboutConsumers([consumer]), topics: unique([committedOffset, ...advanced], (each) => each.topic) };
+  const places = blocks.map((each) => ({ partition: each.committedOffset.partition, offset: each.offset }));
+  const millis = lengthOf(block) * 1000;
+  const doubt = doubtAbout(block);
+  const isCaptured = position.deliveredFrom <= offset;
+  const title = message`${say.group(group)} is stuck ${whereStuck(places)}`;
+  return findingFrom([position.origin], {
+    title,
+    text: [
+      message`${fullNames([consumer])} commits nothing beyond ${offsetsInPartitions(places)}`,
+      message`it fetched ${places.length === 1 ? 'that partition' : message`partition ${partition.index}`} up to offset ${position.furthest - 1}`,
+      message`its commit there did not move for ${say.duration(millis)}, while ${say.partitions(advanced.map((each) => each.partition))} advanced`,
+      survivedRestart && message`it had stopped at the same offset before it restarted or rejoined`,
+      !isCaptured && message`the record at offset ${offset} was fetched before the capture began`,
+    ],
+    probableCause: doubt === null && (survivedRestart || isFetching) && message`the application fails on the record at offset ${offset}`,
+    doubt,
+    about,
+    count: sumOf(blocks, (each) => each.position.furthest - each.offset),
+    first: instantAt(block.from),
+    last: instantAt(block.to),
+    proof: committedOffset.committed.seen,
+    resource: topic,
+    evidence: isCaptured
+      ? { view: 'record', partition, offset, clients: about.clients }
+      : { view: 'lines', apis: commitApis, resource: group },
+    harm: doubt === null ? { kind: 'blocked', clients: 1, millis, effect: title } : null,
+    subjects: [position.origin.client, group],
   });
 }

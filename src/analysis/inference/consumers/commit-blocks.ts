@@ -1,0 +1,110 @@
+import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { isAfter } from '../../../origin/instants.ts';
+import { membersOf } from '../../entities/memberships.ts';
+import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
+import type { FetchPosition } from '../../entities/positions.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { secondsAt, secondsOf } from '../../model/series.ts';
+import { confirmedUntil } from './commit-coverage.ts';
+import {
+  AUTO_COMMIT_MILLIS,
+  lengthOf,
+  longestWait,
+  middleOf,
+  movedAt,
+  type Span,
+  STALL_FACTOR,
+  showsUsualInterval,
+} from './commit-rhythm.ts';
+import { MIN_RECORDS } from './commit-stalls.ts';
+import { MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
+import { positionsOfGroup } from './readers.ts';
+
+// Finds partitions whose records a consumer fetched but does not commit, while it commits its other partitions. Times are seconds since 1970.
+//
+//   look-alike        how it differs
+//   ----------------  -------------------------------------------------------------------------------------
+//   idle partition    no records beyond the committed offset were fetched
+//   rare commits      the next commit advances all partitions
+//   backlog           the consumer is still working through the older records of another partition
+//   back pressure     the consumer pauses before it fetches more, or has resumed by the end of the capture
+
+/** A committed offset that still did not advance when the capture ended. The span is from fetching the records to the latest commit. */
+export interface CommitBlock extends Span {
+  readonly committedOffset: CommittedOffset;
+  /** The oldest record that is not committed. */
+  readonly offset: number;
+  /** The connection that fetched furthest beyond it. */
+  readonly position: FetchPosition;
+  /** The consumer's other offsets that advanced meanwhile. */
+  readonly advanced: readonly CommittedOffset[];
+  /** A new member started at this offset, where an earlier one had stopped. */
+  readonly survivedRestart: boolean;
+  /** The consumer went on fetching the partition, so it has not paused it. */
+  readonly isFetching: boolean;
+  /** The capture shows that the consumer doesn't just commit this partition rarely, as a sink does that commits when a file is full. */
+  readonly isOverdue: boolean;
+}
+
+export function* commitBlocksOf(cluster: Cluster): Generator<CommitBlock> {
+  for (const all of offsetsByGroup(cluster).values()) {
+    if (!all.some((lag) => hasRecordsWaiting(cluster, lag))) continue;
+    for (const [consumer, own] of indexed(all, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint))
+      if (consumer !== undefined) yield* blocksOfConsumer(cluster, own);
+  }
+}
+
+function hasRecordsWaiting({ capture }: Cluster, lag: CommittedOffset): boolean {
+  if (lag.unsettledCommits > 0 || secondsAt(capture.end) - movedAt(lag) < MIN_STALL_SECONDS) return false;
+  return (lag.log?.highWatermark.value ?? 0) - firstUncommittedOffset(lag) >= MIN_RECORDS;
+}
+
+function* blocksOfConsumer(cluster: Cluster, own: NonEmpty<CommittedOffset>): Generator<CommitBlock> {
+  const moved = own.filter(({ committed }) => (committed.value ?? 0) > (committed.first?.value ?? 0));
+  if (moved.length === 0) return;
+  const lastCommitAt = maxOf(own, ({ committer }) => secondsAt(committer?.last));
+  for (const committedOffset of own.filter((lag) => hasRecordsWaiting(cluster, lag))) {
+    const offset = firstUncommittedOffset(committedOffset);
+    const beyond = positionsOfGroup(cluster, committedOffset).filter(({ furthest }) => furthest - offset >= MIN_RECORDS);
+    if (beyond.length === 0) continue;
+    const position = beyond.reduce((one, other) => (other.furthest >= one.furthest ? other : one));
+    const owner = ownerOf(cluster, committedOffset);
+    const writtenAt = committedOffset.log?.highWatermark.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? 0;
+    const waitingSince = Math.max(movedAt(committedOffset), writtenAt);
+    const from = Math.max(waitingSince, position.behind?.first?.time ?? 0);
+    const span = { from, to: Math.min(lastCommitAt, confirmedUntil(cluster, committedOffset, owner)) };
+    const advanced = moved.filter((lag) => movedAt(lag) > from);
+    if (advanced.length === 0 || span.to - maxOf(advanced, (lag) => caughtUpAt(lag, from)) < MIN_STALL_SECONDS) continue;
+    if (lengthOf(span) <= STALL_FACTOR * longestWait(committedOffset, null)) continue;
+    yield {
+      ...span,
+      committedOffset,
+      offset,
+      position,
+      advanced,
+      survivedRestart:
+        position.deliveredFrom <= offset && predecessorEnd(cluster, committedOffset, owner) - waitingSince >= AUTO_COMMIT_MILLIS / 1000,
+      isFetching: secondsAt(position.behind?.seen) > middleOf(span),
+      isOverdue: showsUsualInterval(committedOffset) || secondsAt(committedOffset.committer?.last) > middleOf(span),
+    };
+  }
+}
+
+/** When the last member that was gone before `owner` joined sent its last request; 0 if there is none. */
+function predecessorEnd(cluster: Cluster, { group }: CommittedOffset, owner: Member | null): number {
+  if (!owner?.isNew) return 0;
+  const earlier = membersOf(cluster, group).filter(({ latest }) => isAfter(owner.origin.first, latest.last));
+  return maxOf(earlier, ({ latest }) => secondsOf(latest.last));
+}
+
+/** When the consumer had committed all records that a partition had at `time`; infinite if it never had. */
+function caughtUpAt({ committed, log }: CommittedOffset, time: number): number {
+  // The partition's leader may be outside the capture.
+  if (log === undefined) return time;
+  const end = (log.highWatermark.at(time) ?? log.highWatermark.first?.value ?? 0) - MAX_UNSEEN_MARKERS;
+  if ((committed.value ?? 0) < end) return Number.POSITIVE_INFINITY;
+  const nextMove = committed.points().find((point) => point.time > time && point.value >= end);
+  return nextMove?.time ?? time;
+}

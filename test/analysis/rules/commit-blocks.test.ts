@@ -1,0 +1,60 @@
+import test from 'ava';
+import { consumerConnection, everySecond, reads } from '../consumer-lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leave, range } from '../group-lab.ts';
+import type { ScriptedConnection } from '../lab.ts';
+import { commit } from '../traffic-lab.ts';
+import { findingsIn } from './scene.ts';
+
+// Whether a partition that a consumer fetches but doesn't commit is a problem, a notice or nothing.
+
+/** Partition 0 stays committed at offset 7. */
+const commitsBoth = (at: number, other: number, own = 7) =>
+  commit(at, 'billing', { 'orders-0': { committedOffset: own }, 'orders-1': { committedOffset: other } });
+const passesOver = (seconds: number) => everySecond(seconds + 1, (n) => commitsBoth(n + 0.5, n));
+const keepsFetching = (seconds: number) => everySecond(seconds + 1, (n) => reads(n, 7 + 10 * n, 10, 17 + 10 * n));
+const fetchesOnce = reads(0, 7, 10, 17);
+
+/** A first member commits until `leavesAt`. A second one starts at second 20, fetches partition 0, and commits only the other further. */
+const restarts = (leavesAt: number): ScriptedConnection[] => [
+  consumerConnection(commitsBoth(0, 0), heartbeat(leavesAt - 0.5), leave(leavesAt)),
+  connectionOnPort(
+    'reader',
+    1,
+    join(20, 3, 'member-2'),
+    reads(21, 7, 10, 17),
+    range(5).map((n) => changed(commitsBoth(22 + 5 * n, 50), { memberId: 'member-2', generationIdOrMemberEpoch: 3 })),
+  ),
+];
+
+const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp]> = {
+  'fetched on for 14 seconds': [[consumerConnection(keepsFetching(14), passesOver(14))], /^$/],
+  'fetched on for 29 seconds': [[consumerConnection(keepsFetching(29), passesOver(29))], /^notice: .* from a slow record\.$/],
+  'fetched on for 31 seconds': [
+    [consumerConnection(keepsFetching(31), passesOver(31))],
+    /^problem: .* beyond offset 7 in partition 0 .* up to offset 326\. .* for 31 s, while partition 1 .* fails on the record at offset 7\.$/,
+  ],
+  'fetched once, 59 seconds ago': [[consumerConnection(fetchesOnce, passesOver(59))], /^notice: .* from a paused partition\.$/],
+  'fetched once, 61 seconds ago': [[consumerConnection(fetchesOnce, passesOver(61))], /^problem: .* advanced\.$/],
+  'committed at last': [[consumerConnection(keepsFetching(40), passesOver(40), commitsBoth(41, 41, 417))], /^$/],
+  'not fetched, because it is idle': [[consumerConnection(reads(0, 7, 0, 7), passesOver(61))], /^$/],
+  'not committed, like the other partition': [[consumerConnection(keepsFetching(61), commitsBoth(0, 0), commitsBoth(61, 0))], /^$/],
+  'left out of the commits since before the capture': [
+    [
+      consumerConnection(
+        keepsFetching(61),
+        commitsBoth(0, 0),
+        everySecond(61, (n) => commit(n + 1, 'billing', { 'orders-1': { committedOffset: n + 1 } })),
+      ),
+    ],
+    /^notice: .* just commits this partition rarely\.$/,
+  ],
+  'not committed before a restart either': [restarts(10), /^problem: .* stopped at the same offset before it restarted or rejoined\./],
+  'committed just before a restart': [restarts(2), /^notice: .* from a paused partition\.$/],
+};
+
+for (const [name, [connections, expected]] of Object.entries(cases)) {
+  test(`consumer-stuck judges a partition that is ${name}`, async (t) => {
+    const findings = (await findingsIn(connections)).filter(({ code }) => code === 'consumer-stuck');
+    t.regex(findings.map(({ severity, text }) => `${severity}: ${text}`).join('\n'), expected);
+  });
+}
