@@ -5,6 +5,7 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import { flowsByClient } from '../../entities/topics.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
@@ -42,7 +43,7 @@ export const fetchingStopped: Rule = {
   *find(cluster) {
     const stops = positionsOf(cluster).flatMap((position) => stopOf(cluster, position) ?? []);
     for (const same of grouped(stops, ({ position }) => [position.origin.client.serial, position.topic])) {
-      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS) yield describe(same);
+      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS && !skipsOwnRecords(cluster, same)) yield describe(same);
     }
   },
 };
@@ -70,6 +71,21 @@ function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
   if (lagsOfReader(cluster, position).length > 0 || mayBeReassigned(cluster, position, secondsAt(lastRead))) return null;
   return { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
+}
+
+/**
+ * Whether the client wrote the unread records itself, and went on fetching other topics. A stream processor reads its changelog topic only
+ * to restore its state. The client id alone would not show this, since separate processes may share it.
+ */
+function skipsOwnRecords(cluster: Cluster, stops: NonEmpty<Stop>): boolean {
+  const { origin, topic } = stops[0].position;
+  const flows = flowsByClient(cluster).get(origin.client) ?? [];
+  const written = sumOf(flows, (flow) => (flow.role === 'producer' && flow.topic === topic ? flow.records : 0));
+  const middle = maxOf(stops, ({ from, to }) => (from + to) / 2);
+  return (
+    written >= sumOf(stops, ({ records }) => records) &&
+    flows.some((flow) => flow.role === 'consumer' && flow.topic !== topic && secondsAt(flow.origin.last) > middle)
+  );
 }
 
 const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ origin }) => origin.endpoint));

@@ -35,10 +35,22 @@ interface TopicLag {
   readonly origins: NonEmpty<Origin>;
   readonly group: Group | null;
   readonly topic: Topic;
-  readonly partitions: readonly { readonly log: PartitionLog | undefined; readonly lag: readonly Point[] }[];
+  readonly partitions: readonly PartitionLag[];
 }
 
+interface PartitionLag {
+  readonly log: PartitionLog | undefined;
+  /** The measurements. Those of different partitions are taken at different times. */
+  readonly lag: readonly Point[];
+  /** The time from which {@link at} is known. */
+  readonly since: number;
+  /** The lag at any time, also between two measurements. */
+  at(time: number): number;
+}
+
+/** Each value is the lag of the partitions at one moment. */
 interface Growth extends Rise {
+  readonly partitions: readonly PartitionLag[];
   /** Records that were written during the rise. */
   readonly produced: number;
 }
@@ -69,17 +81,41 @@ export const lagGrowing: Rule = {
   },
 };
 
-function detectGrowth({ partitions }: TopicLag): Growth | null {
-  const points = summed(partitions.map(({ lag }) => lag));
-  const rise = riseOf(points);
-  if (rise === null) return null;
-  const { from, peak } = rise;
+/**
+ * The sum of each partition's latest measurement shows a trend without the rise and fall between commits. But the consumer may never have
+ * had that lag, so the trend gives only the times, and the lag at those times must have grown too.
+ */
+function detectGrowth(topicLag: TopicLag): Growth | null {
+  const trend = summed(topicLag.partitions.map(({ lag }) => lag));
+  const rise = riseOf(trend);
+  if (rise === null || !exceedsJitter(rise, producedIn(topicLag.partitions, rise), trend)) return null;
+  // A partition that becomes known only late would leave too little of the rise.
+  const partitions = topicLag.partitions.filter(({ since }) => since <= (rise.from.time + rise.peak.time) / 2);
+  const lagAtTime = (time: number): Point => ({ time, value: sumOf(partitions, (partition) => partition.at(time)) });
+  const exact = {
+    from: lagAtTime(
+      Math.max(
+        rise.from.time,
+        maxOf(partitions, ({ since }) => since),
+      ),
+    ),
+    peak: lagAtTime(rise.peak.time),
+    end: rise.end && lagAtTime(rise.end.time),
+    latest: lagAtTime(rise.latest.time),
+  };
+  const produced = producedIn(partitions, exact);
+  return exceedsJitter(exact, produced, trend) ? { ...exact, partitions, produced } : null;
+}
+
+function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
+  return sumOf(partitions, ({ log }) => endAt(log, peak.time) - endAt(log, from.time));
+}
+
+function exceedsJitter({ from, peak }: Rise, produced: number, measurements: readonly Point[]): boolean {
   const seconds = peak.time - from.time;
-  const produced = sumOf(partitions, ({ log }) => endAt(log, peak.time) - endAt(log, from.time));
-  const pollSeconds = seconds / points.filter(({ time }) => time > from.time && time <= peak.time).length;
+  const pollSeconds = seconds / measurements.filter(({ time }) => time > from.time && time <= peak.time).length;
   const jitterRecords = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds) * (produced / seconds);
-  const isGrowing = produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterRecords);
-  return isGrowing ? { ...rise, produced } : null;
+  return produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterRecords);
 }
 
 function endAt(log: PartitionLog | undefined, time: number): number {
@@ -105,7 +141,8 @@ function* byCommits(cluster: Cluster): Generator<TopicLag> {
       const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
       const since = knownSince(lag) ?? 0;
       const known = times.filter((time, index) => time >= since && time > (times[index - 1] ?? 0));
-      return { log: lag.log, lag: known.map((time) => ({ time, value: lagAt(lag, time) })) };
+      const at = (time: number) => lagAt(lag, time);
+      return { log: lag.log, lag: known.map((time) => ({ time, value: at(time) })), since, at };
     });
     if (origin !== undefined) yield { origins: [origin, ...others], group: same[0].group, topic: same[0].topic, partitions };
   }
@@ -127,14 +164,26 @@ function* byFetches(cluster: Cluster): Generator<TopicLag> {
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfReader(cluster, position).some(({ commits }) => commits > 0))) continue;
     // A consumer has another position in a partition after each change of its leader.
-    const partitions = grouped(same, ({ partition }) => partition).map((all) => ({
-      log: all[0].partition.log,
-      lag: all.flatMap(lagAtFetches).sort(byTime),
-    }));
+    const partitions = grouped(same, ({ partition }) => partition).map(lagOfReader);
     // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
     if (partitions.some(({ lag }) => riseOf(lag) !== null))
       yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
   }
+}
+
+/** Between two responses, a reader lacks those records of the next response's lag that had already been written. */
+function lagOfReader(positions: NonEmpty<FetchPosition>): PartitionLag {
+  const { log } = positions[0].partition;
+  const lag = positions.flatMap(lagAtFetches).sort(byTime);
+  const lastResponse = maxOf(positions, ({ behind }) => secondsAt(behind?.seen));
+  const at = (time: number) => {
+    const next = lag.find((point) => point.time >= time);
+    if (next !== undefined) return Math.max(0, next.value - (endAt(log, next.time) - endAt(log, time)));
+    const last = lag.at(-1)?.value ?? 0;
+    // After its last response the partition may have gone to another consumer, so the lag doesn't grow further.
+    return time <= lastResponse ? last : Math.min(last, Math.max(0, endAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo)));
+  };
+  return { log, lag, since: 0, at };
 }
 
 /** The lag at each response with records. It was 0 before, if the first response had none. */
@@ -151,20 +200,18 @@ function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[
 }
 
 /** The partition that accounts for most of the growth, if there is one. */
-function dominantPartition({ partitions }: TopicLag, { from, peak }: Growth): Partition | undefined {
-  const growthOf = (lag: readonly Point[]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
-  return partitions.find(({ lag }) => growthOf(lag) > DOMINANT_SHARE * (peak.value - from.value))?.log?.partition;
+function dominantPartition({ partitions, from, peak }: Growth): Partition | undefined {
+  return partitions.find(({ at }) => at(peak.time) - at(from.time) > DOMINANT_SHARE * (peak.value - from.value))?.log?.partition;
 }
 
-function describe(topicLag: TopicLag, growth: Growth): Finding {
-  const { origins, topic, group, partitions } = topicLag;
+function describe({ origins, topic, group }: TopicLag, growth: Growth): Finding {
   const partitionCount = topic.partitionCount ?? 0;
   const [origin] = origins;
-  const { from, peak, end, latest, produced } = growth;
+  const { partitions, from, peak, end, latest, produced } = growth;
   const isRecovering = latest.value < (from.value + peak.value) / 2;
   const groups = group === null ? [] : [group];
   const clients = origins.map(({ client }) => client);
-  const dominant = dominantPartition(topicLag, growth);
+  const dominant = dominantPartition(growth);
   const millis = (peak.time - from.time) * 1000;
 
   const who = shortName({ origin, group });
