@@ -160,6 +160,11 @@ export interface GroupRow extends TopicMembers, LagMembers {
   readonly group: string;
   /** The assignor that the coordinator chose last; null unless the capture has a JoinGroup response of the group. @added */
   readonly assignor: string | null;
+  /**
+   * The capture shows the subscriptions of all the group's members, and none has this topic. The group only keeps its old offsets in it.
+   * False if a member subscribes to it, or if that is unknown. @added
+   */
+  readonly isUnsubscribed: boolean;
   /** The number of the topic's partitions. `partitionsKnown` counts those whose lag is known. */
   readonly partitions: Count;
   readonly partitionsKnown: Count;

@@ -3,6 +3,7 @@ import { describePages, describeRows } from '../analysis/queries/describe/descri
 import type { PageStyle } from '../analysis/queries/describe/page-facts.ts';
 import { clientDetails } from '../analysis/read/details/clients.ts';
 import { fetchDetails } from '../analysis/read/details/fetches.ts';
+import { memberDetails } from '../analysis/read/details/members.ts';
 import { nodeDetails, serverErrors } from '../analysis/read/details/nodes.ts';
 import { partitionDetails } from '../analysis/read/details/partitions.ts';
 import { recordDetails } from '../analysis/read/details/records.ts';
@@ -21,7 +22,7 @@ import { FilterError } from '../errors.ts';
 import { Filter } from '../filters/filter.ts';
 import type { FilterOptions } from '../filters/filter-options.ts';
 import { PacketNames } from '../origin/instants.ts';
-import { BROKER, TOPIC } from '../protocol/schema/enums.ts';
+import { BROKER, GROUP, TOPIC } from '../protocol/schema/enums.ts';
 import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 
@@ -79,6 +80,7 @@ export function describeAnswer(
     ...(isForPages && choice.asksFor(BROKER) ? [serverErrors] : []),
     ...(isForPages && choice.isClient ? [clientDetails] : []),
     ...(choice.filter !== null ? [partitionDetails, fetchDetails] : []),
+    ...(isForPages && choice.asksFor(GROUP) ? [memberDetails] : []),
     ...(isForPages && choice.asksFor(TOPIC) ? [recordDetails] : []),
   ].map((readerOf) => readerOf(details, choice, scope));
   const pass = analysisPass(scope, [...allReaders, ...readers], allCountReaders);

@@ -19,6 +19,7 @@ import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts
 import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../entities/topics.ts';
 import { codecsText, plus } from '../entities/traffic.ts';
+import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Role } from '../model/traffic-events.ts';
@@ -197,6 +198,7 @@ export class TrafficQuery {
         group: first.group.id,
         ...topicMembers(first.topic),
         assignor: latestAssignor(this.#cluster, first.group, this.#scope.span.end),
+        isUnsubscribed: isUnsubscribed(this.#cluster, offsets.filter(isCommitted), this.#scope.span.end),
         partitions: Math.max(offsets.length, first.topic.partitionCount ?? 0),
         partitionsKnown: offsets.filter(hasLag).length,
         ...this.#lag.members(offsets),

@@ -325,6 +325,7 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
       { heading: 'lag', isNumber: true, cell: (row) => lagCell(row, isPartial(row), cells) },
       { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
       ...lastKnownColumns<GroupRow>(cells),
+      { heading: 'subscribers', cell: (row) => (row.isUnsubscribed ? cells.notable('none') : null) },
       { heading: 'over time', cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)) },
       {
         heading: 'partitions',
@@ -335,7 +336,12 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
     cells,
   );
   const lacksOffsets = rows.some((row) => isPartial(row) && !row.isShareGroup);
-  return withNotes(table, lacksOffsets && '≥ and ?: the capture lacks the offsets of some partitions', ...lastKnownNotes(rows));
+  return withNotes(
+    table,
+    lacksOffsets && '≥ and ?: the capture lacks the offsets of some partitions',
+    rows.some(({ isUnsubscribed }) => isUnsubscribed) && 'none: no member subscribes to the topic, but the group keeps its old offsets',
+    ...lastKnownNotes(rows),
+  );
 }
 
 function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {

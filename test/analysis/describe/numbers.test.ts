@@ -261,7 +261,7 @@ const cellCases: CellCase[] = [
     '--until gives the last offset read of that time',
     [...BILLING, '--until', '+9s'],
     grows,
-    { Offsets: [{ 'assigned to': 'nobody' }, { 'last offset read': '14' }] },
+    { Offsets: [{ 'assigned to': 'nobody in the capture' }, { 'last offset read': '14' }] },
   ],
   [
     '--since gives the offsets of that time',

@@ -160,7 +160,10 @@ test.serial('members have their state at the end, and a client that commits with
   };
   const text = await page(t, ['--group', 'billing'], consumerConnection(member, heartbeat(1), leave(2, 'member-1', 'done')), tool);
   t.like(tableOf(text, 'Members')[0], { client: 'reader', 'subscribed to': 'orders', 'last assigned': 'orders [0]' });
-  t.regex(textOf(text, 'Members'), /left at .* 1 member left with the reason "done"\. Client "tool" committed offsets without joining/);
+  t.regex(
+    textOf(text, 'Members'),
+    /left at .* Client "reader" left with the reason "done"\. Client "tool" committed offsets without joining/,
+  );
 });
 
 test.serial('a member that fell silent is not called a member', async (t) => {

@@ -6,8 +6,10 @@ import type { Client } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Cluster } from '../cluster.ts';
+import type { Member } from '../members.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 import type { ClientBehaviour } from './client-behaviour.ts';
+import type { MemberActivity } from './member-activity.ts';
 import { NodeDetails } from './nodes.ts';
 import { PartitionDetails } from './partitions.ts';
 import { RecordCounts } from './record-counts.ts';
@@ -37,6 +39,9 @@ export class Details extends PerClusterStore {
   /** The nodes that FindCoordinator named as a group's coordinator, by the end of the time window. */
   readonly coordinators = this.perCluster<string, Coordinator>('groups', MAX_GROUP_MEMBERS);
   readonly behaviours = new WeakMap<Client, ClientBehaviour>();
+  readonly activities = new WeakMap<Member, MemberActivity>();
+  /** The latest Fetch or ShareFetch request of each client. */
+  readonly lastFetches = new WeakMap<Client, PacketPosition>();
   readonly nodes = new NodeDetails(this.limits, this.brokers);
   readonly replicas = new ReplicaDetails(this.limits, this.brokers);
 

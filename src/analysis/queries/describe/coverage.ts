@@ -116,7 +116,8 @@ export function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
   const servers = [
     ...facts.membersOf(group).map(({ origin, latest }) => (facts.hasHappened(latest.first) ? latest : origin).server),
     ...offsets.flatMap((each) => (each.group === group ? ('server' in each ? each : each.origin).server : [])),
-  ];
+    facts.descriptionOf(group)?.origin.server ?? [],
+  ].flat();
   return [
     ...servers.map((server) => brokerAt(cluster, server)),
     ...named.map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server)),

@@ -5,17 +5,18 @@ import type { Client } from '../../../origin/origin.ts';
 import type { Loss } from '../../entities/losses.ts';
 import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
-import type { Flow } from '../../entities/topics.ts';
+import type { Flow, Partition } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { partialReadersOf } from '../../inference/consumers/partial-readers.ts';
 import { lossesIn } from '../losses.ts';
 import { factsOf } from '../profiles/client-facts.ts';
 import { flowKey, total } from '../traffic.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, type Quantity, quantityColumn } from './quantity.ts';
 import { beginningText, readingsOf } from './readings.ts';
-import { ABNORMAL, type Column, clientNames, name, namesOnOwnPage, range, size, table, topicName } from './table.ts';
+import { ABNORMAL, type Column, clientNames, name, namesOnOwnPage, numberRanges, range, size, table, topicName } from './table.ts';
 
 /** Some flows, and what the page is about. Its tables needn't name that. */
 export interface FlowView {
@@ -228,9 +229,20 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
       weightOf: ({ bytes }) => bytes,
       facts: [
         inSeveral.length > 0 && message`a Fetch names no group, so the counts of ${say.clients(inSeveral)} are of several groups together`,
+        ...flows.map((flow) => partialReaderSentence(facts, flow)),
       ],
     },
   );
+}
+
+/** Fetch positions cover the whole capture, so this is unknown for a time window. */
+function partialReaderSentence({ cluster, scope }: PageFacts, { origin: { client }, topic }: Flow): Message | undefined {
+  const reader = scope.filter === null ? partialReadersOf(cluster, topic).get(client) : undefined;
+  if (reader === undefined) return undefined;
+  const indexes = (all: readonly Partition[]) =>
+    message`${say.plural(all.length, 'partition')} ${numberRanges(all.map(({ index }) => index))}`;
+  const reads = message`${say.client(client)} fetches ${indexes(reader.fetched)} of ${say.topic(topic)}`;
+  return message`${reads}, which has ${say.counted(topic.partitionCount ?? 0, 'partition')}, but not ${indexes(reader.omitted)}`;
 }
 
 /** The records that a client read again, as in its profile. That covers the whole capture, so it is unknown for a time window. */

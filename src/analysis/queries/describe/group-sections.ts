@@ -1,12 +1,12 @@
-import { indexed } from '../../../base/collections.ts';
+import { grouped, indexed, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
-import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
+import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
-import { isMemberOf } from '../../entities/memberships.ts';
+import { isMemberOf, membersOf } from '../../entities/memberships.ts';
 import * as say from '../../findings/say.ts';
 import { departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { withSharedId } from '../../inference/consumers/consumers.ts';
@@ -14,6 +14,7 @@ import { commitsWithoutJoining } from '../../inference/consumers/reader-groups.t
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
+import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
@@ -30,7 +31,10 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
   );
   if (members.length + committers.length === 0) return { title, absent: 'members' };
   // A long subscription may only repeat the topics of the assignment.
-  const isImplied = !facts.isFull && members.length > 1 && members.every((member) => readsAllOfSeveralTopics(facts, member));
+  const isImplied =
+    !facts.isFull && members.length > 1 && members.every((member) => readsAllOfSeveralTopics(facts, facts.topicsOf(member)));
+  const common = isImplied ? null : commonSubscription(facts, members);
+  const note = isImplied ? plain('each subscribes to the topics that it was assigned') : common && message`each subscribes to ${common}`;
   return table(
     facts,
     title,
@@ -39,16 +43,13 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
       groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
       { heading: 'client', of: nameOf, isName: true },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
-      !isImplied && { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), isExpected: true },
-      { heading: 'last assigned', of: (member) => assignmentOf(facts, member), isExpected: true },
-      {
-        heading: 'joined',
-        of: ({ isNew, generation, origin }) => (isNew ? message`${generation > 0 ? '' : 'tried at '}${facts.when(origin.first)}` : null),
-      },
+      !note && { heading: 'subscribed to', of: (member) => subscriptionOf(facts, facts.topicsOf(member)), isExpected: true },
+      { heading: 'last assigned', of: (member) => assignmentOf(facts, facts.topicsOf(member)), isExpected: true },
+      { heading: 'joined', of: (member) => joinedText(facts, member) },
       { heading: 'at the end', of: (member) => absenceOf(facts, member) ?? plain('member') },
     ],
     {
-      note: members.length === 0 ? plain('none seen') : isImplied ? plain('each subscribes to the topics that it was assigned') : undefined,
+      note: members.length === 0 ? plain('none seen') : (note ?? undefined),
       weightOf: ({ end, fencedAt }) => (fencedAt ? 2 : Number(end === null)),
       facts: [
         ...memberSentences(facts, members),
@@ -58,37 +59,93 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
   );
 }
 
-/** A member is named by its client, and by its connection too if several processes share that client id. */
-function memberNames(cluster: Cluster, members: readonly Member[]): (member: Member) => Message {
+/** The members that only a description of the group shows, because their requests are not in the capture. */
+export function describedMembersOf(facts: PageFacts, group: Group): (DescribedMember & MemberTopics)[] {
+  const description = facts.descriptionOf(group);
+  if (description === undefined) return [];
+  const seen = new Set(membersOf(facts.cluster, group).flatMap(({ id, firstId }) => [id, firstId]));
+  return description.members.flatMap((member) => (seen.has(member.memberId) ? [] : { ...member, origin: description.origin }));
+}
+
+/** The members whose requests are in the capture, and those that only the coordinator listed. */
+export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
+  const seen = memberSection(facts, 'Members', [group]);
+  const description = facts.descriptionOf(group);
+  if (description === undefined) return [seen];
+  const { origin, confirmed, state, members } = description;
+  const others = describedMembersOf(facts, group);
+  if (others.length === 0 && members.length > 0) return [seen];
+  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : origin.last);
+  const source = message`${say.api(origin.apiKey)} at ${at}, when the group's state was ${name('text', state)}`;
+  const described = table(
+    facts,
+    seen.absent ? 'Members' : 'Other members',
+    others,
+    [
+      { heading: 'client', of: ({ clientId }) => (clientId ? name('client', clientId) : plain('(no id)')) },
+      { heading: 'host', of: ({ host }) => say.host(host) },
+      { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
+      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member) },
+      { heading: 'assigned', of: (member) => assignmentOf(facts, member) },
+    ],
+    {
+      note: others.length > 0 ? message`from ${source}; their own requests are not in the capture` : message`none, according to ${source}`,
+    },
+  );
+  return seen.absent ? [described] : [seen, described];
+}
+
+/** Null for a member that joined before the capture. */
+export function joinedText(facts: PageFacts, { isNew, generation, origin }: Member): Message | null {
+  return isNew ? message`${generation > 0 ? '' : 'tried at '}${facts.when(origin.first)}` : null;
+}
+
+/** A member is named by its client, and by its connection too if that tells it from others with its client id. */
+export function memberNames(cluster: Cluster, members: readonly Member[]): (member: Member) => Message {
+  const byId = indexed(members, ({ latest }) => latest.client.id);
+  const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ latest }) => latest.endpoint).length]));
   const nameOf = clientNames(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
   return (member) => {
     const { client, endpoint } = member.latest;
-    return withSharedId(cluster).has(member) ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}` : nameOf(client);
+    return withSharedId(cluster).has(member) && endpointCounts.get(client.id) !== 1
+      ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}`
+      : nameOf(client);
   };
 }
 
-function readsAllOfSeveralTopics(facts: PageFacts, member: Member): boolean {
-  const latest = facts.participantOf(member);
+function readsAllOfSeveralTopics(facts: PageFacts, latest: MemberTopics | undefined): boolean {
   if (latest === undefined || latest.pattern) return false;
   const assigned = new Set(assignedPartitions(facts.cluster, latest).map(({ topic }) => topic));
   const topics = subscribedTopics(facts.cluster, latest) ?? [];
   return topics.length > 1 && topics.length === assigned.size && topics.every((topic) => assigned.has(topic));
 }
 
-function subscriptionOf(facts: PageFacts, member: Member): Message | null {
-  const latest = facts.participantOf(member);
+/** The subscription of several members, if it has several topics and is the same for all. */
+function commonSubscription(facts: PageFacts, members: readonly Member[]): Message | null {
+  const [same, ...others] = grouped(
+    members.map((member) => facts.topicsOf(member)),
+    (each) => [each?.topics?.toSorted(), each?.pattern],
+  );
+  return same && same.length > 1 && others.length === 0 && (same[0]?.topics?.length ?? 0) > 1 ? subscriptionOf(facts, same[0]) : null;
+}
+
+/** A page in full leaves out no topic. */
+function listOfTopics({ isFull }: PageFacts, items: readonly Message[]): Message {
+  return isFull ? say.joined(', ', ...items) : say.listed(items);
+}
+
+function subscriptionOf(facts: PageFacts, latest: MemberTopics | undefined): Message | null {
   const topics = (latest && subscribedTopics(facts.cluster, latest)) ?? [];
   const names = [...topics.map(topicName), ...(latest?.pattern ? [message`pattern ${name('text', latest.pattern)}`] : [])];
-  return names.length === 0 ? null : say.listed(names);
+  return names.length === 0 ? null : listOfTopics(facts, names);
 }
 
 /** `orders [0 to 3]` */
-function assignmentOf(facts: PageFacts, member: Member): Message | null {
-  const latest = facts.participantOf(member);
+function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): Message | null {
   if (latest?.assignment === undefined) return null;
   const byTopic = indexed(assignedPartitions(facts.cluster, latest), ({ topic }) => topic);
   const parts = Array.from(byTopic, ([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
-  return parts.length === 0 ? plain('nothing') : say.listed(parts);
+  return parts.length === 0 ? plain('nothing') : listOfTopics(facts, parts);
 }
 
 const departures = derived((cluster) => new Map(departuresWithoutLeaving(cluster).map(({ member, at }) => [member, at])));
@@ -120,8 +177,8 @@ function memberSentences(facts: PageFacts, members: readonly Member[]): Message[
     ];
   });
   const reasons = indexed(
-    members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.origin.first) ? end.reason : [])),
-    (reason) => reason,
+    members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.origin.first) ? { ...end.origin, reason: end.reason } : [])),
+    ({ reason }) => reason,
   );
   const statuses = members.flatMap((member) =>
     lastingStatuses(member)
@@ -130,7 +187,10 @@ function memberSentences(facts: PageFacts, members: readonly Member[]): Message[
   );
   return [
     ...takeovers,
-    ...Array.from(reasons, ([reason, { length }]) => message`${say.counted(length, 'member')} left with the reason ${say.quoted(reason)}`),
+    ...Array.from(reasons, ([reason, leaves]) => {
+      const who = say.clientOrCount(leaves.map(({ client }) => client));
+      return message`${who} left${leaves.length > 1 ? message` ${say.times(leaves.length)}` : ''} with the reason ${say.quoted(reason)}`;
+    }),
     ...statuses.map((each) => message`the heartbeats of ${each.who} returned the status ${plain(each.name)}: ${say.quoted(each.detail)}`),
   ];
 }

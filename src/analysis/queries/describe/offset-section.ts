@@ -2,19 +2,20 @@ import { grouped, indexed, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
 import type { Client } from '../../../origin/origin.ts';
-import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
+import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
+import { showsAllMembers } from '../../inference/consumers/subscribers.ts';
 import { isCommitted, type Offset } from '../lag.ts';
-import { absenceOf } from './group-sections.ts';
-import { offsetSentences } from './offset-sentences.ts';
+import { absenceOf, describedMembersOf } from './group-sections.ts';
+import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
 import type { PageFacts } from './page-facts.ts';
 import { firstValueOf, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
 import { quantityText } from './quantity.ts';
 import { beginningText, earliest, lastRecordOf, type Reading, readingsOf } from './readings.ts';
-import { ABNORMAL, clientNames, name, numberRanges, offset, table, topicName } from './table.ts';
+import { ABNORMAL, type ClientName, clientNames, name, numberRanges, offset, table, topicName } from './table.ts';
 import { hasTransactions, partitionsOf } from './topic-sections.ts';
 
 /** What one group, or the readers without a group, did in one partition. */
@@ -24,7 +25,7 @@ interface Progress {
   readonly readings: readonly Reading[];
   readonly position: Offset | undefined;
   /** The present members that were assigned the partition; null unless the capture has the assignments of all members that it shows. */
-  readonly owners: readonly Client[] | null;
+  readonly owners: readonly ClientName[] | null;
 }
 
 /** A row for each group and partition. With `clients`, only for the partitions that they read or were assigned. `flows` are the page's. */
@@ -42,6 +43,12 @@ export function offsetSection(
   });
   if (all.length === 0) return { title: 'Offsets', absent: 'offsets' };
   const nameOf = clientNames(all.flatMap(({ owners }) => owners ?? []));
+  const nobodyIn = (group: Group | null) =>
+    plain(
+      group && facts.scope.filter?.options.until === undefined && showsAllMembers(facts.cluster, group)
+        ? 'nobody'
+        : 'nobody in the capture',
+    );
   const rows = grouped(
     all.map((progress) => ({ index: progress.partition.index, values: valuesOf(facts, progress) })),
     ({ values }) => values,
@@ -49,6 +56,7 @@ export function offsetSection(
   const isShared = reads.some(({ shareGroup }) => shareGroup !== null) || all.some(({ position }) => position && !isCommitted(position));
   const readers = new Set(reads.map(({ origin }) => origin.client));
   const positions = unique(all, ({ partition }) => partition).flatMap((partition) => facts.positions.get(partition) ?? []);
+  const committed = all.flatMap(({ position }) => (position && isCommitted(position) ? position : []));
   const markers = sumOf(rows, (row) => row.markers * row.indexes.length);
   const lag = sumOf(rows, (row) => (row.lag?.value ?? 0) * row.indexes.length);
   return table(
@@ -65,7 +73,10 @@ export function offsetSection(
       { heading: isShared ? 'start offset' : 'committed', of: ({ committed }) => committed, isNumber: true, isExpected: true },
       { heading: 'log end', of: ({ end }) => quantityText(facts, end, offset), isNumber: true, isExpected: true },
       ...lagColumns<(typeof rows)[number]>(facts),
-      { heading: 'assigned to', of: ({ owners }) => owners && (owners.length > 0 ? say.listed(owners.map(nameOf)) : plain('nobody')) },
+      {
+        heading: 'assigned to',
+        of: ({ group, owners }) => owners && (owners.length > 0 ? say.listed(owners.map(nameOf)) : nobodyIn(group)),
+      },
     ],
     {
       note: say.joined(
@@ -74,11 +85,18 @@ export function offsetSection(
         clients !== null &&
           groups.some((group) => facts.membersOf(group).length > 1) &&
           plain('commits and lag are those of the whole group'),
+        rows.some(({ lag, seconds }) => seconds?.bound && !lag?.asOf) &&
+          plain('"≥" before a time: the record may be older than the capture'),
         unique(all, ({ partition }) => partition.topic).some(hasTransactions) && plain('offsets also count transaction markers'),
         isShared && rows.some(({ lag }) => lag) && plain("the lag is the broker's report, and leaves out the records that are done"),
       ),
       weightOf: ({ lag, writtenSince, owners }) => (lag?.value ?? 0) + writtenSince + (owners?.length === 0 ? ABNORMAL : 0),
       facts: [
+        ...unsubscribedSentences(facts, committed),
+        resumeSentence(
+          facts,
+          all.flatMap(({ readings }) => readings),
+        ),
         markers > 0 &&
           message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes'} ${say.counted(markers, 'transaction marker')}, which no application receives`,
         !isShared &&
@@ -88,7 +106,7 @@ export function offsetSection(
         ...offsetSentences(
           facts,
           positions.filter(({ origin }) => readers.has(origin.client)),
-          all.flatMap(({ position }) => (position && isCommitted(position) ? position : [])),
+          committed,
         ),
       ],
     },
@@ -100,22 +118,16 @@ function progressOf(
   group: Group | null,
   flows: readonly Flow[],
   readingsOfFlow: (flow: Flow) => Reading[],
-  clients: ReadonlySet<Client> | null,
+  clients: ReadonlySet<ClientName> | null,
 ): Progress[] {
   const { cluster } = facts;
   const byPartition = <Item extends { readonly partition: Partition }>(items: readonly Item[]) =>
     indexed(items, ({ partition }) => partition.likely);
-  const members = (group ? facts.membersOf(group) : []).map((member) => ({ member, known: facts.participantOf(member) }));
-  const present = members.filter(({ member }) => !facts.isGone(member));
-  const assignments = (of: typeof members) =>
-    of.flatMap(({ member, known }) =>
-      known
-        ? assignedPartitions(cluster, known).map((partition) => ({
-            partition,
-            client: member.latest.client,
-            isSilent: absenceOf(facts, member) !== null,
-          }))
-        : [],
+  const members = group ? assigneesOf(facts, group) : [];
+  const present = members.filter(({ isGone }) => !isGone);
+  const assignments = (of: readonly Assignee[]) =>
+    of.flatMap(({ known, ...assignee }) =>
+      known ? assignedPartitions(cluster, known).map((partition) => ({ partition, ...assignee })) : [],
     );
   const owners = byPartition(assignments(present));
   const knowsOwners = !clients && present.length > 0 && present.every(({ known }) => known?.assignment !== undefined);
@@ -144,8 +156,33 @@ function progressOf(
     }));
 }
 
+/** A member whose requests are in the capture, or that only a description of its group lists. */
+interface Assignee {
+  readonly client: ClientName;
+  readonly known: MemberTopics | undefined;
+  readonly isGone: boolean;
+  readonly isSilent: boolean;
+}
+
+function assigneesOf(facts: PageFacts, group: Group): Assignee[] {
+  return [
+    ...facts.membersOf(group).map((member) => ({
+      client: member.latest.client,
+      known: facts.topicsOf(member),
+      isGone: facts.isGone(member),
+      isSilent: absenceOf(facts, member) !== null,
+    })),
+    ...describedMembersOf(facts, group).map((known) => ({
+      client: { id: known.clientId, host: known.host },
+      known,
+      isGone: false,
+      isSilent: false,
+    })),
+  ];
+}
+
 /** A member that is no longer seen keeps its partitions only until another one gets them. */
-function currentOwners(all: readonly { readonly client: Client; readonly isSilent: boolean }[]): Client[] {
+function currentOwners(all: readonly Pick<Assignee, 'client' | 'isSilent'>[]): ClientName[] {
   const active = all.filter(({ isSilent }) => !isSilent);
   return unique(active.length > 0 ? active : all, ({ client }) => client);
 }

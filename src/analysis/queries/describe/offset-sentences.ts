@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { grouped, indexed, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { groupAt } from '../../entities/groups.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
@@ -7,8 +7,11 @@ import { inPartition } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
+import { lagSum } from '../lag.ts';
 import type { PageFacts } from './page-facts.ts';
+import type { Reading } from './readings.ts';
 
 /** A consumer that fetches an offset twice may just have been restarted. */
 const MIN_REREADS = 3;
@@ -23,6 +26,30 @@ export function offsetSentences(facts: PageFacts, positions: readonly FetchPosit
     lossSentence(facts, offsets),
     ...unknownLagSentences(offsets),
   ];
+}
+
+/** The topics in which a group has a lag only because it keeps its old offsets. */
+export function unsubscribedSentences(facts: PageFacts, offsets: readonly CommittedOffset[]): Message[] {
+  return grouped(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((same) => {
+    const [{ group, topic }] = same;
+    if (!isUnsubscribed(facts.cluster, same, facts.end)) return [];
+    const lag = lagSum(same);
+    const effect = lag ? message`, so its lag of ${say.number(lag)} there grows with each record that is written` : [];
+    return [message`no member of ${say.group(group)} subscribes to ${say.topic(topic)}, but the group still has offsets in it${effect}`];
+  });
+}
+
+/** Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. */
+export function resumeSentence(facts: PageFacts, readings: readonly Reading[]): Message | undefined {
+  const wasReset = ({ partition, began }: Reading) =>
+    facts.positions.get(partition)?.some(({ origin, reset }) => origin.client === began?.origin.client && reset !== null);
+  const resumed = readings.flatMap((each) => (each.began?.reason === 'committed' && !wasReset(each) ? { ...each.began, ...each } : []));
+  if (resumed.length === 0) return undefined;
+  const who = say.clientOrCount(resumed.map(({ origin }) => origin.client));
+  const where = say.partitions(unique(resumed, ({ partition }) => partition));
+  const isAtEnd = resumed.every(({ partition, offset }) => facts.logOf(partition)?.highWatermark.value === offset);
+  const atEnd = isAtEnd ? message`. These offsets equal the log ends, so there was nothing to read` : [];
+  return message`${who} resumed from the committed offsets of ${where}, so ${say.configKey('auto.offset.reset')} did not apply${atEnd}`;
 }
 
 /** The largest of the events that some positions have, with the names of its client and its partition. */

@@ -5,6 +5,7 @@ import { elapsed } from '../../../origin/instants.ts';
 import type { Client } from '../../../origin/origin.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
+import { currentDescription, describedTopicsOf, filledIn, type MemberTopics } from '../../entities/assignments.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import { type FailurePart, failurePartsOf } from '../../entities/failures.ts';
@@ -29,6 +30,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
+import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import type { Participant } from '../../model/participants.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -196,8 +198,16 @@ export class PageFacts {
   }
 
   /** A member's latest subscription and assignment. */
-  participantOf(member: Member): Participant | undefined {
-    return this.#participants ? this.#participants.get(member)?.at(-1) : this.cluster.groups.participants.of(member);
+  topicsOf(member: Member): MemberTopics | undefined {
+    const own = this.#participants ? this.#participants.get(member)?.at(-1) : this.cluster.groups.participants.of(member);
+    const described = describedTopicsOf(this.cluster, member);
+    return filledIn(own, described && this.hasHappened(described.origin.first) ? described : undefined);
+  }
+
+  /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
+  descriptionOf(group: Group): GroupDescription | undefined {
+    const description = currentDescription(this.cluster, group);
+    return description && this.hasHappened(description.origin.first) ? description : undefined;
   }
 
   /** Whether a member had left its group, or been removed from it. */

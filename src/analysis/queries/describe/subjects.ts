@@ -2,6 +2,7 @@ import { indexed, unique } from '../../../base/collections.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
 import type { Client } from '../../../origin/origin.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import { descriptions } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import { isForKafka } from '../../entities/connections.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
@@ -79,6 +80,7 @@ function allTopics({ cluster, listedTopics, flows, offsets, failures }: PageFact
 function allGroups({ cluster, details, flows, offsets, failures }: PageFacts): Group[] {
   return [
     ...memberships(cluster).keys(),
+    ...[...descriptions(cluster)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
     ...[...flows, ...offsets, ...failures].flatMap(({ group }) => group ?? []),
     ...Array.from(cluster.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
     ...Array.from(details.partitions.uncommitted.values(), ({ group, origin }) => groupAt(cluster, group, origin.server)),

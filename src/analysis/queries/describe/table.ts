@@ -112,8 +112,10 @@ export function topicName(topic: Topic): Message {
   return message`${topic.isUnnamed ? 'id ' : ''}${name('topic', topic.name)}`;
 }
 
+export type ClientName = Pick<Client, 'id' | 'host'>;
+
 /** Names each of some clients by its id, and adds its host if another of them has the same id. */
-export function clientNames(clients: readonly Client[]): (client: Client) => Message {
+export function clientNames(clients: readonly ClientName[]): (client: ClientName) => Message {
   const byId = indexed(new Set(clients), ({ id }) => id);
   return ({ id, host }) => {
     const needsHost = !id || (byId.get(id)?.length ?? 0) > 1;

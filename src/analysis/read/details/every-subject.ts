@@ -4,6 +4,7 @@ import { EverySubject } from '../../scope/subject-choice.ts';
 import type { Reader } from '../reader.ts';
 import { clientDetails } from './clients.ts';
 import { fetchDetails } from './fetches.ts';
+import { memberDetails } from './members.ts';
 import { nodeDetails, serverErrors } from './nodes.ts';
 import { partitionDetails } from './partitions.ts';
 import { replicaDetails } from './replicas.ts';
@@ -12,7 +13,7 @@ import { requestDetails } from './requests.ts';
 /** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
 export function everySubjectReaders(details: Details, scope: Scope): Reader[] {
   const choice = new EverySubject(scope.cluster);
-  return [requestDetails, nodeDetails, replicaDetails, serverErrors, clientDetails, partitionDetails, fetchDetails].map((readerOf) =>
-    readerOf(details, choice, scope),
+  return [requestDetails, nodeDetails, replicaDetails, serverErrors, clientDetails, partitionDetails, fetchDetails, memberDetails].map(
+    (readerOf) => readerOf(details, choice, scope),
   );
 }

@@ -1,0 +1,68 @@
+import { indexed, interned, unique } from '../../../base/collections.ts';
+import type { Client } from '../../../origin/origin.ts';
+import { type Broker, brokerAt } from '../../entities/brokers.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { isMemberOf } from '../../entities/memberships.ts';
+import { positionsOf } from '../../entities/positions.ts';
+import type { Flow, Partition, Topic } from '../../entities/topics.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { secondsOf } from '../../model/series.ts';
+import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
+import { wouldShow } from '../coverage.ts';
+import { groupsOfFlow } from './reader-groups.ts';
+
+/** A consumer that has just started may not have found the offsets of all its partitions yet. */
+const STARTUP_SECONDS = 5;
+
+/** A client that fetches some partitions of a topic, but not some others. Partitions about which the capture can't tell are in neither list. */
+export interface PartialReader {
+  readonly fetched: readonly Partition[];
+  readonly omitted: readonly Partition[];
+}
+
+const positionsByTopic = derived((cluster) => indexed(positionsOf(cluster), ({ topic }) => topic));
+const fetchersByClient = derived((cluster) => indexed(cluster.fetchers.all(), ({ latest }) => latest.origin.client));
+const knownReaders = derived(() => new Map<Topic, ReadonlyMap<Client, PartialReader>>());
+
+/**
+ * The clients that leave out some partitions of a topic. That is normal for the members of a group. Clients whose group is unknown may be
+ * members too, so one of them counts only if it leaves out a partition that none of the others has taken.
+ */
+export function partialReadersOf(cluster: Cluster, topic: Topic): ReadonlyMap<Client, PartialReader> {
+  return interned(knownReaders(cluster), topic, () => {
+    const positions = indexed(positionsByTopic(cluster).get(topic) ?? [], ({ origin }) => origin.client);
+    const readers = topic.flows.flatMap((flow) => {
+      const { client } = flow.origin;
+      if (flow.role !== 'consumer' || groupsOfFlow(cluster, flow).some((group) => isMemberOf(cluster, client, group))) return [];
+      const fetched = unique(positions.get(client) ?? [], ({ partition }) => partition);
+      const omitted = omittedPartitions(cluster, flow, new Set(fetched));
+      return omitted.length > 0 ? { client, fetched, omitted } : [];
+    });
+    const taken = new Set(readers.flatMap(({ fetched }) => fetched));
+    return new Map(readers.filter(({ omitted }) => omitted.some((each) => !taken.has(each))).map((reader) => [reader.client, reader]));
+  });
+}
+
+/** The other partitions whose Fetch requests the capture would show. One at a broker has only those for the partitions that it leads. */
+function omittedPartitions(cluster: Cluster, { topic, origin, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
+  const [from, to] = [secondsOf(first), secondsOf(origin.last)];
+  if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
+  const fetchers = indexed(fetchersByClient(cluster).get(origin.client) ?? [], ({ latest }) => brokerAt(cluster, latest.origin.server));
+
+  // Within a fetch session, messages name only the partitions that have changed (KIP-227).
+  const wouldShowFetch = ({ log }: Partition, leader: Broker) => {
+    const toLeader = fetchers.get(leader) ?? [];
+    if (toLeader.length === 0) return wouldShowAllBrokers(cluster) || leader.servers.some((server) => isCapturedAtServer(cluster, server));
+    const hasGrown =
+      (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0);
+    return toLeader.every(
+      ({ latest, reusesSessions }) =>
+        wouldShow(cluster, latest.origin, first, origin.last) &&
+        (!reusesSessions || hasGrown || (connectionOf(cluster, latest.origin)?.attempts ?? 0) > 0),
+    );
+  };
+  return Array.from({ length: topic.partitionCount ?? 0 }, (_, index) => topic.partition(index)).filter((partition) => {
+    const { leader } = partition;
+    return !fetched.has(partition) && leader !== null && wouldShowFetch(partition, leader);
+  });
+}

@@ -1,0 +1,95 @@
+import { indexed, unique } from '../../../base/collections.ts';
+import type { Section } from '../../../contract/description.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { elapsed, isAfter } from '../../../origin/instants.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Group } from '../../entities/groups.ts';
+import * as say from '../../findings/say.ts';
+import { wouldShow } from '../../inference/coverage.ts';
+import { derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { absenceOf, joinedText, memberNames } from './group-sections.ts';
+import type { PageFacts } from './page-facts.ts';
+import { quantityText } from './quantity.ts';
+import { ABNORMAL, table } from './table.ts';
+
+/** Heartbeats should be at most a third of the session timeout apart (`ConsumerConfig`), so half of it is no jitter. */
+const NOTABLE_SHARE_OF_SESSION = 0.5;
+const NONE = plain('none seen');
+
+/** When each member last sent a heartbeat, a Fetch and a commit. A consumer that hangs still sends heartbeats, but neither of the others. */
+export function memberActivitySection(facts: PageFacts, group: Group): Section {
+  const members = facts.membersOf(group);
+  const nameOf = memberNames(facts.cluster, members);
+  const rows = members.map((member) => {
+    const { heartbeat = null, commit = null } = facts.details.activities.get(member) ?? {};
+    return { member, heartbeat, commit, fetch: lastFetchOf(facts, member), silence: silenceText(facts, member) };
+  });
+  const hosts = unique(members, ({ latest }) => latest.client.host);
+  const hasRejoins = unique(members, ({ latest }) => latest.client).length < members.length;
+  const millisSince = (at: PacketPosition | null | undefined) => elapsed(at ?? facts.scope.span.start, facts.end) || 0;
+  return table(
+    facts,
+    'Last requests of the members',
+    rows,
+    [
+      { heading: 'client', of: ({ member }) => nameOf(member) },
+      hosts.length > 1 && { heading: 'host', of: ({ member }) => say.host(member.latest.client.host), isExtra: true },
+      hasRejoins && { heading: 'joined', of: ({ member }) => joinedText(facts, member) },
+      { heading: 'heartbeat', of: ({ heartbeat }) => (heartbeat ? facts.when(heartbeat) : NONE) },
+      { heading: 'fetch', of: ({ fetch }) => (fetch ? message`${fetch.isShared ? '≤ ' : ''}${facts.when(fetch.at)}` : NONE) },
+      // A share consumer acknowledges its records, and commits no offsets.
+      members.some(({ protocol }) => protocol !== 'share') && {
+        heading: 'commit',
+        of: ({ commit }) => (commit ? message`${facts.when(commit.at)}${commit.isRefused ? ' (refused)' : ''}` : NONE),
+      },
+      { heading: 'longest time between heartbeats', of: ({ silence }) => silence },
+    ],
+    {
+      weightOf: ({ member, fetch, commit, silence }) =>
+        (silence ? ABNORMAL : 0) + (absenceOf(facts, member) ? 0 : 1 + millisSince(fetch?.at) + millisSince(commit?.at)),
+      facts: [
+        ...rows.map(({ member, heartbeat, fetch }) => {
+          const millis = elapsed(fetch?.at ?? null, heartbeat);
+          const hasStopped = millis >= MIN_STALL_SECONDS * 1000 && member.assignment?.partitions !== 0 && !absenceOf(facts, member);
+          return (
+            hasStopped &&
+            message`the heartbeats of ${say.client(member.latest.client)} went on for ${say.duration(millis)} after its last Fetch in the capture`
+          );
+        }),
+        rows.some(({ fetch }) => fetch?.isShared) &&
+          plain('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),
+      ],
+    },
+  );
+}
+
+/** The member that took each member's place in its client. A client that has several members at once has no entries. */
+const successors = derived((cluster) => {
+  const next = new Map<Member, Member | undefined>();
+  for (const all of indexed(cluster.groups.members(), ({ latest }) => latest.client).values()) {
+    const isSequence = all.every(({ origin }, at) => !isAfter(all[at - 1]?.latest.first ?? origin.first, origin.first));
+    if (isSequence) for (const [at, member] of all.entries()) next.set(member, all[at + 1]);
+  }
+  return next;
+});
+
+/** The last Fetch of a member's client, from the member's join to the client's next join. */
+function lastFetchOf({ cluster, details }: PageFacts, member: Member): { readonly at: PacketPosition; readonly isShared: boolean } | null {
+  const successor = successors(cluster).get(member);
+  const next = successor && details.activities.get(successor);
+  const at = next ? next.fetchBefore : details.lastFetches.get(member.latest.client);
+  return !at || (member.isNew && isAfter(member.origin.first, at)) ? null : { at, isShared: !successors(cluster).has(member) };
+}
+
+/** `36 s (13:29:05 to 13:29:41)`; null if the silence is too short to matter. */
+function silenceText(facts: PageFacts, member: Member): Message | null {
+  const silence = facts.details.activities.get(member)?.silence;
+  if (!silence) return null;
+  const { first, last, heartbeat } = silence;
+  const value = elapsed(first, last);
+  if (value < NOTABLE_SHARE_OF_SESSION * member.sessionTimeoutMillis && member.end?.how !== 'removed') return null;
+  const bound = wouldShow(facts.cluster, heartbeat, first, last) ? undefined : 'upper';
+  return say.joined(' ', quantityText(facts, { value, bound }, say.duration), message`(${facts.when(first, last)})`);
+}

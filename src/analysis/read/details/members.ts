@@ -1,0 +1,52 @@
+import { interned } from '../../../base/collections.ts';
+import { isAfter } from '../../../origin/instants.ts';
+import { GROUP } from '../../../protocol/schema/enums.ts';
+import type { Details } from '../../model/details/details.ts';
+import { MemberActivity } from '../../model/details/member-activity.ts';
+import type { Scope } from '../../scope/scope.ts';
+import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { ReadExchange, Reader } from '../reader.ts';
+
+type HeartbeatApi = 'Heartbeat' | `${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`;
+type JoinApi = 'JoinGroup' | 'SyncGroup';
+type CommitApi = 'OffsetCommit' | 'TxnOffsetCommit';
+
+/** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the reader of members. */
+export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Reader {
+  function activityOf({ origin, request, response }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
+    if (request === null || !choice.hasResource(GROUP, request.groupId) || !scope.overlaps(origin.first, null)) return undefined;
+    const memberId = request.memberId || (response !== null && 'memberId' in response && response.memberId);
+    const member = memberId ? scope.cluster.groups.member(request.groupId, memberId, origin.server) : undefined;
+    return member && interned(activities, member, () => new MemberActivity(lastFetches.get(origin.client) ?? null));
+  }
+
+  function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
+    activityOf(exchange)?.sentHeartbeat(exchange.origin, scope.overlaps(exchange.origin.first));
+  }
+
+  function readJoin(exchange: ReadExchange<JoinApi>): void {
+    activityOf(exchange)?.joined(exchange.origin);
+  }
+
+  function readCommit(exchange: ReadExchange<CommitApi>): void {
+    const isRefused = () => exchange.response?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0));
+    activityOf(exchange)?.committed(exchange.origin, isRefused() === true);
+  }
+
+  function readFetch({ origin: { client, first } }: ReadExchange): void {
+    if (scope.overlaps(first, null) && !isAfter(lastFetches.get(client) ?? first, first)) lastFetches.set(client, first);
+  }
+
+  return {
+    Heartbeat: readHeartbeat,
+    ConsumerGroupHeartbeat: readHeartbeat,
+    ShareGroupHeartbeat: readHeartbeat,
+    StreamsGroupHeartbeat: readHeartbeat,
+    JoinGroup: readJoin,
+    SyncGroup: readJoin,
+    OffsetCommit: readCommit,
+    TxnOffsetCommit: readCommit,
+    Fetch: readFetch,
+    ShareFetch: readFetch,
+  };
+}

@@ -1,0 +1,37 @@
+import test from 'ava';
+import { traffic } from '../../../src/library/traffic.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { pageOf, tableOf, textOf } from '../describe/page.ts';
+import { findingsIn } from '../rules/scene.ts';
+
+const recording = (name: string) => `test/data/lag/${name}.pcap.gz`;
+
+test('a lag that is committed one partition at a time is added up at one moment', async (t) => {
+  const [finding] = await findingsIn(recording('lag-with-staggered-commits'));
+  t.regex(finding?.text ?? '', /"view-count" on topic "plays" grew from 79 to 290 records in 56\.2 s/);
+});
+
+for (const name of ['healthy-reader-with-bursts', 'faust-pauses-its-own-changelog']) {
+  test(`the recording ${name} has no finding`, async (t) => {
+    t.deepEqual(await findingsIn(recording(name)), []);
+  });
+}
+
+test.serial('the lag of a topic that a group left behind is marked in its rows, in summary and on its page', async (t) => {
+  const file = recording('lag-of-a-topic-left-behind');
+  const unsubscribed = (await traffic(file)).filter((row) => row.type === 'group' && row.isUnsubscribed);
+  t.is(unsubscribed.length, 1);
+  t.like(unsubscribed[0], { group: 'loyalty', topic: 'stay-bookings', lag: 1244 });
+  t.regex((await runCli(['summary', '-q', '-f', 'table', file])).stdout, /loyalty +stay-bookings +582 +1,244 +>34\.8 s +none/);
+  const page = await pageOf(['group:loyalty'], file, 160);
+  t.like(tableOf(page, 'Members'), [{ client: 'loyalty-worker', 'last assigned': 'stay-payments [0 to 2]' }]);
+  t.regex(textOf(page, 'Offsets'), /No member of group "loyalty" subscribes to topic "stay-bookings".* lag of 1,244/);
+});
+
+test.serial('the page of a group that resumed at the log ends says that auto.offset.reset did not apply', async (t) => {
+  const page = await pageOf(['group:results-exports'], recording('committed-offsets-beat-earliest'));
+  t.regex(
+    textOf(page, 'Offsets'),
+    /resumed from the committed offsets .* auto\.offset\.reset did not apply\. These offsets equal the log ends/,
+  );
+});
