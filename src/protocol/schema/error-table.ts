@@ -12,8 +12,6 @@ export interface ErrorFacts {
   readonly kind: 'success' | 'retriable' | 'failure';
   /** A sentence without its capital letter and full stop. */
   readonly meaning: string;
-  /** The broker and topic configs that `meaning` names. */
-  readonly configKeys: readonly string[];
   /** A sentence that says when the error is harmless; null for a failure. */
   readonly routineWhen: string | null;
   readonly action: string;
@@ -24,23 +22,20 @@ export interface ErrorFacts {
 const success = (meaning: string, routineWhen: string): ErrorFacts => ({
   kind: 'success',
   meaning,
-  configKeys: [],
   routineWhen,
   action: 'Nothing.',
   fields: [],
 });
-const retriable = (meaning: string, routineWhen: string, action: string, configKeys: readonly string[] = []): ErrorFacts => ({
+const retriable = (meaning: string, routineWhen: string, action: string): ErrorFacts => ({
   kind: 'retriable',
   meaning,
-  configKeys,
   routineWhen,
   action,
   fields: [],
 });
-const failure = (meaning: string, action: string, configKeys: readonly string[] = []): ErrorFacts => ({
+const failure = (meaning: string, action: string): ErrorFacts => ({
   kind: 'failure',
   meaning,
-  configKeys,
   routineWhen: null,
   action,
   fields: [],
@@ -124,13 +119,11 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   MESSAGE_TOO_LARGE: failure(
     "a batch is larger than the topic's max.message.bytes",
     "Raise the topic's max.message.bytes (its default is the broker's message.max.bytes), or send smaller records.",
-    ['max.message.bytes'],
   ),
   STALE_CONTROLLER_EPOCH: retriable('the request came from a former controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
   OFFSET_METADATA_TOO_LARGE: failure(
     "the commit's metadata is larger than offset.metadata.max.bytes",
     "Commit less metadata, or raise the broker's offset.metadata.max.bytes.",
-    ['offset.metadata.max.bytes'],
   ),
   NETWORK_EXCEPTION: retriable(
     'a connection closed before the response arrived',
@@ -161,16 +154,12 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   RECORD_LIST_TOO_LARGE: failure(
     "a batch is larger than the topic's segment.bytes",
     "Raise the topic's segment.bytes, or send smaller batches.",
-    ['segment.bytes'],
   ),
-  NOT_ENOUGH_REPLICAS: retriable('the ISR is smaller than min.insync.replicas, so nothing was written', ISR_RECOVERS, CHECK_MIN_ISR, [
-    'min.insync.replicas',
-  ]),
+  NOT_ENOUGH_REPLICAS: retriable('the ISR is smaller than min.insync.replicas, so nothing was written', ISR_RECOVERS, CHECK_MIN_ISR),
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: retriable(
     'the records were written, but the ISR fell below min.insync.replicas',
     ISR_RECOVERS,
     CHECK_MIN_ISR,
-    ['min.insync.replicas'],
   ),
   INVALID_REQUIRED_ACKS: failure('the value of acks must be 0, 1 or all', "Correct the producer's acks."),
   ILLEGAL_GENERATION: retriable('the group has rebalanced since this member joined', REJOINS, CHECK_MEMBER),
@@ -185,7 +174,6 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_SESSION_TIMEOUT: failure(
     "session.timeout.ms is outside the broker's group.min.session.timeout.ms and group.max.session.timeout.ms",
     "Change the consumer's session.timeout.ms, or widen the broker's bounds.",
-    ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
   ),
   REBALANCE_IN_PROGRESS: retriable(
     'the group is rebalancing',
@@ -202,7 +190,6 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_TIMESTAMP: failure(
     "a record's timestamp is outside the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms",
     "Check the producer's clock, and that its timestamps are in milliseconds.",
-    ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'],
   ),
   UNSUPPORTED_SASL_MECHANISM: failure(
     'the listener does not offer this SASL mechanism',
@@ -256,7 +243,6 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     "transaction.timeout.ms is above the broker's transaction.max.timeout.ms",
     "Raise the broker's maximum. Lower the producer's timeout only if its transactions, and its restarts, are shorter than that: a " +
       "sink that commits at checkpoints, as Flink's does, loses the records of a transaction that times out.",
-    ['transaction.max.timeout.ms'],
   ),
   CONCURRENT_TRANSACTIONS: retriable(
     'the previous transaction is still completing',
@@ -285,11 +271,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'A replica is moving between log directories.',
     "Check the broker's log and disks: one may be full or have failed.",
   ),
-  LOG_DIR_NOT_FOUND: failure(
-    "the directory is not in the broker's log.dirs",
-    'Use an absolute path that kafka-log-dirs --describe lists.',
-    ['log.dirs'],
-  ),
+  LOG_DIR_NOT_FOUND: failure("the directory is not in the broker's log.dirs", 'Use an absolute path that kafka-log-dirs --describe lists.'),
   SASL_AUTHENTICATION_FAILED: failure(
     'the broker rejected the credentials',
     'Check the user and the password or token. Each SCRAM mechanism has its own credential.',
@@ -343,7 +325,6 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   TOPIC_DELETION_DISABLED: failure(
     'delete.topic.enable is false',
     'First check which topics this client tries to delete: its next attempt would succeed. Then set delete.topic.enable=true.',
-    ['delete.topic.enable'],
   ),
   FENCED_LEADER_EPOCH: retriable(
     "the client's leader epoch is older than the broker's",
@@ -434,7 +415,6 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'a broker with this node.id is still registered',
     'A killed broker restarted within broker.session.timeout.ms.',
     'If it lasts, check that no two brokers share a node.id.',
-    ['node.id'],
   ),
   BROKER_ID_NOT_REGISTERED: failure('no broker with this id is registered', "Check the broker's id, and whether it was unregistered."),
   INCONSISTENT_TOPIC_ID: retriable(
@@ -494,7 +474,6 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   TELEMETRY_TOO_LARGE: failure(
     'the metrics are larger than telemetry.max.bytes',
     "Subscribe to fewer metrics, or raise the broker's telemetry.max.bytes.",
-    ['telemetry.max.bytes'],
   ),
   INVALID_REGISTRATION: failure(
     "the controller rejected the broker's registration",
@@ -617,7 +596,6 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
         'first set retention.ms=-1 and retention.bytes=-1 on the topic, and only then add "delete" to cleanup.policy: ' +
         'otherwise retention deletes every old key. Leave the internal topics of Kafka, Connect and Schema Registry as they are: ' +
         'Connect, for one, does not start unless its topics are only compacted.',
-      ['cleanup.policy'],
     ),
   },
   InitProducerId: {

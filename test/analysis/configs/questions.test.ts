@@ -5,7 +5,7 @@ import { scratchFile } from '../../helpers/scratch.ts';
 import { connectionFrom, exchange, OK, ordersMetadata, unanswered } from '../cluster-lab.ts';
 import { pageOf, textOf } from '../describe/page.ts';
 import { alter, apiVersions, captureOf, describe, describeAll, metadata, type ScriptedConnection, timeAt } from '../lab.ts';
-import { batch, fetch } from '../traffic-lab.ts';
+import { batch, fetch, produce } from '../traffic-lab.ts';
 
 const recording = (name: string) => `test/data/configs/${name}`;
 const fileOf = (t: ExecutionContext, ...connections: ScriptedConnection[]) => scratchFile(t, 'a.pcap', captureOf(...connections));
@@ -67,6 +67,31 @@ for (const [about, ageMillis, retention, policy, isShown] of [
     const file = fileOf(t, { script: [describeAll(0, 'topic:orders', configs), read] });
     t.is(textOf(await pageOf(['--topic', 'orders'], file), 'Configs').includes('segment.ms 604800000'), isShown);
     t.regex(textOf(await pageOf(['--topic', 'orders', '--full'], file), 'Configs'), /segment\.ms 604800000/);
+  });
+
+for (const [about, acceptedBytes, sizes] of [
+  ['rounded', 1000, 'The smallest refused batch had 19.6 KiB, and the largest accepted one had 1 KiB'],
+  ['exact if they would read alike', 19_999, 'The smallest refused batch had 20,072 bytes, and the largest accepted one had 20,071 bytes'],
+] as const)
+  test.serial(`a finding and a page give the same sizes of refused and accepted batches, ${about}`, async (t) => {
+    const write = (at: number, valueBytes: number, errorCode = 0, place = 'orders-0') =>
+      produce(at, { [place]: { records: [batch(1, { valueBytes })], errorCode } });
+    const file = fileOf(
+      t,
+      connectionFrom('other', [write(0, acceptedBytes), write(1, 50_000, 0, 'videos-0')]),
+      connectionFrom('shop', [
+        describe(1, 'topic:orders', [{ key: 'max.message.bytes', value: '20071', source: 1 }]),
+        write(2, 30_000, 10),
+        write(3, 20_000, 10),
+        write(4, 10),
+      ]),
+    );
+    const errors = textOf(await pageOf(['--client-id', 'shop'], file), 'Errors and closed connections');
+    for (const text of [await findingsOf(file, 'records-refused'), errors]) {
+      t.true(text.includes(sizes), text);
+      t.regex(text, /max\.message\.bytes was 20,071 bytes/);
+      t.notRegex(text, /averaged/);
+    }
   });
 
 for (const [about, value, source, isExplained] of [

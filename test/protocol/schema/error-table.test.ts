@@ -1,6 +1,7 @@
 import test from 'ava';
 import { apiFacts, apiKeyNamed, apiNames } from '../../../src/protocol/schema/api-keys.ts';
 import { configKeys, isClientKey } from '../../../src/protocol/schema/config-keys.ts';
+import { configsOfError, decidingConfigs } from '../../../src/protocol/schema/deciding-configs.ts';
 import { errorNames } from '../../../src/protocol/schema/error-codes.ts';
 import { errorFacts, errorsByApi, errorTable } from '../../../src/protocol/schema/error-table.ts';
 import { messages } from '../../../src/protocol/schema/messages/messages.ts';
@@ -85,10 +86,19 @@ for (const [api, code, precondition, step] of [
     t.true(before.includes(precondition) && after !== undefined);
   });
 
-test('an error lists the broker and topic configs that its meaning names', (t) => {
+test('the deciding configs of an error are the broker and topic configs that its meaning names', (t) => {
   const isServerKey = (key: string) => configKeys().get(key)?.some(isClientKey) === false;
-  for (const facts of [...Object.values(errorTable), ...Object.values(errorsByApi).flatMap((errors) => Object.values(errors))]) {
-    const named = facts.meaning?.match(/[a-z]+(\.[a-z\d]+)+/g) ?? [];
-    t.deepEqual(facts.configKeys ?? [], named.filter(isServerKey), facts.meaning);
-  }
+  for (const apiKey of apiNames.keys())
+    for (const code of errorNames.keys()) {
+      const { meaning } = errorFacts(apiKey, code);
+      const named = meaning.match(/[a-z]+(\.[a-z\d]+)+/g) ?? [];
+      t.deepEqual<unknown, unknown>(configsOfError(apiKey, code), named.filter(isServerKey), meaning);
+    }
+});
+
+test('every deciding config is in the catalogue', (t) => {
+  const unknown = Object.values(decidingConfigs)
+    .flat()
+    .filter((key) => !configKeys().has(key));
+  t.deepEqual(unknown, []);
 });

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { grouped, type NonEmpty } from '../../../base/collections.ts';
 import { sourceText } from '../../../base/text/config-values.ts';
 import { MAX_LAG_MILLIS } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
@@ -11,7 +11,10 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey, configKeys, isClientKey } from '../../../protocol/schema/config-keys.ts';
 import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { configsOfError } from '../../../protocol/schema/deciding-configs.ts';
 import { BROKER, codeName, configSources, TOPIC } from '../../../protocol/schema/enums.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Topic } from '../../entities/topics.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding } from '../rule.ts';
 import * as say from '../say.ts';
@@ -35,16 +38,23 @@ export function sourcedMessage(
 export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   const { first, proof, server, about, text, showValuesOf = [] } = finding;
   if (showValuesOf.length === 0 || cluster.configs.resources().next().done) return finding;
-  const topics = [...new Set(about.topics)].slice(0, LOOKED_UP_TOPICS).map(({ name }) => name);
   const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server };
   const known = [...new Set(showValuesOf)]
-    .map((key) => ({ key, sentences: valueSentences(key, topics, place) }))
+    .map((key) => ({ key, sentences: valueSentences(key, about.topics ?? [], place) }))
     .filter(({ sentences }) => sentences.length > 0);
   return {
     ...finding,
     text: [...text, ...known.flatMap(({ sentences }) => sentences)],
     about: { ...about, configKeys: [...(about.configKeys ?? []), ...known.flatMap(({ key }) => withFallback(key))] },
   };
+}
+
+/** The values that the configs which decide an error had when it began. `failures` have one API and one error code. */
+export function errorConfigSentences(cluster: Cluster, failures: NonEmpty<Failure>): Message[] {
+  const [{ origin, code }] = failures;
+  const topics = failures.flatMap(({ topic }) => topic ?? []);
+  const place = { cluster, at: origin.last, server: origin.server };
+  return configsOfError(origin.apiKey, code).flatMap((key) => valueSentences(key, topics, place));
 }
 
 /**
@@ -62,12 +72,12 @@ interface Place {
 }
 
 /** One sentence for each distinct value of a key; none if the capture lacks the key. */
-function valueSentences(key: string, topics: readonly string[], place: Place): Message[] {
+function valueSentences(key: string, topics: readonly Topic[], place: Place): Message[] {
   // If clients have a config of the same name, the finding may mean that one, so don't show the broker's value.
   if (configKeys().get(key)?.some(isClientKey) !== false) return [];
   const topicKey = configKey(TOPIC, key);
   if (topicKey === undefined) return brokerSentences(key, place);
-  const found = topics.flatMap((name) => {
+  const found = [...new Set(topics)].slice(0, LOOKED_UP_TOPICS).flatMap(({ name }) => {
     const resource = { type: TOPIC, name };
     const value = valueAt(resource, key, place);
     return value === null ? [] : { resource, value };

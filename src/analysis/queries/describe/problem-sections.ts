@@ -8,6 +8,8 @@ import type { Linked } from '../../findings/link.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { aclMessage, explainRefusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
+import { batchSizeSentence } from '../../findings/wording/batch-sizes.ts';
+import { errorConfigSentences } from '../../findings/wording/config-values.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { recordsMessage } from '../../findings/wording/records.ts';
 import { outcomeSentence } from '../../findings/wording/recoveries.ts';
@@ -159,6 +161,7 @@ function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Sub
   const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
   const [explanation, hint] = [refusal && explainRefusal(cluster, refusal), hintOf(cluster, first, spanOf(failures).last)];
   const probableCause = explanation?.probableCause || hint?.probableCause;
+  const batchSizes = batchSizeSentence(failures);
   return [
     message`${what}: ${say.counted(countResponses(failures), 'response')}${from}${recipients(subjects, failures)}${records > 0 ? message`, for ${recordsMessage(records, countResponses(failures))}` : ''}`,
     messages.length > 0 && message`the broker said ${say.listed(messages)}`,
@@ -168,7 +171,9 @@ function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Sub
     ...(explanation?.sentences ?? []),
     hint?.sentence,
     probableCause && message`probably ${probableCause}`,
-    ...(request ? contextOf(cluster, [request, ...requests], 'errors') : []),
+    batchSizes,
+    ...errorConfigSentences(cluster, failures),
+    ...(request && batchSizes === null ? contextOf(cluster, [request, ...requests], 'errors') : []),
     outcomeSentence(cluster, failures, end),
   ];
 }

@@ -4,6 +4,7 @@ import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { isAdvertised, mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -19,7 +20,7 @@ import { clientsInBrief } from './shared/per-server.ts';
 const MIN_REQUESTS = 5;
 const RETRY_MILLIS = 5000;
 const LOOPBACK = 'loopback';
-const showValuesOf = ['advertised.listeners'];
+const showValuesOf = decidingConfigs.addressUnreachable;
 
 export const advertisedUnreachable: Rule = {
   code: 'advertised-unreachable',

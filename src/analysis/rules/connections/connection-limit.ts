@@ -1,4 +1,5 @@
 import { message } from '../../../contract/message.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
@@ -24,6 +25,6 @@ export const connectionLimit: Rule = {
         message`it kept older connections from the same address open`,
       ],
       probableCause: message`that address reached a connection limit (max.connections.per.ip)`,
-      showValuesOf: ['max.connections.per.ip'],
+      showValuesOf: decidingConfigs.connectionLimit,
     })),
 };

@@ -3,6 +3,7 @@ import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
 import { EARLY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { isAdvertised } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -105,7 +106,7 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
   const compared = comparedConnections(cluster, group);
   if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [...facts, ...compared], probableCause, explainedBy: group };
   const advertises = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
-  const fields = { probableCause, showValuesOf: ['advertised.listeners'], explainedBy: group };
+  const fields = { probableCause, showValuesOf: decidingConfigs.addressUnreachable, explainedBy: group };
   if (lastServed(cluster).has(server)) return { title, text: [refused, advertises, ...compared], ...fields };
   // Nothing shows that the advertised address leads to the broker.
   const refuser = server.isLoopback ? message`the client's own host` : message`host ${say.host(server.host)}`;

@@ -1,5 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { isAdvertised } from '../../entities/brokers.ts';
 import { isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -46,7 +47,7 @@ export const serverSilent: Rule = {
           ...comparedConnections(cluster, group),
         ],
         probableCause: bootstrap && message`the advertised address is unreachable from ${briefHosts}`,
-        showValuesOf: advertises ? ['advertised.listeners'] : [],
+        showValuesOf: advertises ? decidingConfigs.addressUnreachable : [],
         subjects: [...group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []), ...group],
       };
     });

@@ -2,6 +2,7 @@ import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { spanOf } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -54,7 +55,7 @@ export const fetchSessionsLost: Rule = {
           ],
           probableCause: isEviction && evictionCause(leaking),
           about: { brokers: [broker], servers, clients: [...clients, ...leaking.map(clientOf)], errors: [errorCode] },
-          showValuesOf: isEviction ? ['max.incremental.fetch.session.cache.slots'] : [],
+          showValuesOf: isEviction ? decidingConfigs.fetchSessionEvicted : [],
           count,
           ...spanOf(losses),
           evidence: { view: 'lines', apis: [FETCH], errors: [errorCode] },

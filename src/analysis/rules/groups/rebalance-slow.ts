@@ -2,6 +2,7 @@ import { grouped, indexed, maxOf, sumOf, unique } from '../../../base/collection
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
@@ -21,7 +22,7 @@ import { groupFields } from './shared/group-findings.ts';
 
 /** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
 const SLOW_MILLIS = 10_000;
-const INITIAL_DELAY = 'group.initial.rebalance.delay.ms';
+const [INITIAL_DELAY] = decidingConfigs.firstRebalanceDelayed;
 
 interface Wait {
   readonly rebalance: Rebalance;

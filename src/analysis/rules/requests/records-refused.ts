@@ -1,19 +1,20 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { unacknowledgedWrites } from '../../entities/producers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { batchSizeSentence } from '../../findings/wording/batch-sizes.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { oversizedProduces } from '../../inference/connections/oversized-produces.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { sizeErrors } from '../../model/errors.ts';
 import { type ErrorSummary, errorFinding, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
@@ -49,15 +50,12 @@ export const recordsRefused: Rule = {
 
 function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
   const { failures, failure, last } = summary;
-  const sizes = sizeErrors.has(failure.code) ? failures.map((each) => each.smallestBatchBytes).filter((bytes) => bytes > 0) : [];
-  const smallest =
-    sizes.length > 0 && message`the smallest refused batch had ${say.bytes(sizes.reduce((one, other) => Math.min(one, other)))}`;
   return errorFinding(summary, {
     title: titleOf(summary),
     ...refusalFields(
       summary,
       hintOf(cluster, failure, last),
-      smallest,
+      batchSizeSentence(failures),
       successSentence(cluster, summary.failures),
       ...peerSentences(cluster, summary),
     ),
@@ -106,7 +104,7 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof una
     probableCause: large?.sizes.every(mayExceedLimit)
       ? message`the batches were refused for exceeding the topic's max.message.bytes, and their records are lost`
       : message`the records were refused, and are lost`,
-    showValuesOf: large ? ['max.message.bytes'] : [],
+    showValuesOf: large ? decidingConfigs.MESSAGE_TOO_LARGE : [],
     about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },
     harm: { ...blockedDuring(origins), kind: 'records-refused' },

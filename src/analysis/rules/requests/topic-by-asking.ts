@@ -1,6 +1,7 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
@@ -10,7 +11,7 @@ import type { Cluster } from '../../model/cluster.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;
-const AUTO_CREATE = 'auto.create.topics.enable';
+const [AUTO_CREATE] = decidingConfigs.topicAutoCreated;
 
 export const topicByAsking: Rule = {
   code: 'topic-by-asking',

@@ -2,6 +2,7 @@ import { maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collection
 import { type Message, message, plain } from '../../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../../origin/instants.ts';
 import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
+import { configsOfError } from '../../../../protocol/schema/deciding-configs.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { countResponses, type Failure, resourceOfFailure } from '../../../entities/failures.ts';
@@ -131,7 +132,7 @@ export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...furth
       ...further,
     ],
     probableCause: hint?.probableCause,
-    showValuesOf: [...errorFacts(failure.origin.apiKey, failure.code).configKeys, ...(hint?.configKeys ?? [])],
+    showValuesOf: [...configsOfError(failure.origin.apiKey, failure.code), ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
 }
 
