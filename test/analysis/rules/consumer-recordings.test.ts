@@ -1,13 +1,73 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
+import { runCli } from '../../helpers/run-cli.ts';
 import { findingsIn } from './scene.ts';
 
 const FOLDER = 'test/data/consumers';
 
-const problemsIn = async (file: string) => (await findingsIn(`${FOLDER}/${file}`)).filter(({ severity }) => severity === 'problem');
+const pathOf = (name: string) => `${FOLDER}/${name}.pcap.gz`;
+const problemsIn = async (path: string) => (await findingsIn(path)).filter(({ severity }) => severity === 'problem');
+
+/** The title and the text of each recording's one problem. The numbers are those of the README beside the recordings. */
+const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[]])[] = [
+  [
+    'session-aiokafka.client',
+    /^Session timeout \(6 s\) expired 4 times in group "geocoding"/,
+    /\b9\.6 s/,
+    /offset 28 in partitions 0, 1 and 2/,
+  ],
+  ['session-librdkafka.coordinator', /^Session timeout \(6 s\) expired in group "invoicing"/, /\b12\.[45] s/],
+  ['session-kafka-python.client', /^Session timeout \(6 s\) expired in group "archiving"/, /\b11\.2 s/],
+  ['session-kip848.coordinator', /session.* group "scoring"/i, /\b15\.7 s/, /does not show the session timeout/],
+  [
+    'poll-kafka-python.coordinator',
+    /"exporting" exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
+    /\b10 s to 11\.5 s after its last Fetch/,
+    /offset 26 in partition 0 and offset 25 in partition 1/,
+  ],
+  ['poll-librdkafka.client', /"rendering" exceeded max\.poll\.interval\.ms \(10 s\) 3 times/, /offset 25 in partitions 0, 1 and 2/],
+  [
+    'poll-aiokafka.client',
+    /"crawling".*poll/,
+    /\b3 times/,
+    /(9\.9|10) s after its last Fetch/,
+    /does not show the value of max\.poll\.interval\.ms/,
+  ],
+  ['poll-kip848.coordinator', /"translating".*poll.*\(10 s\)/, /\b3 times/, /\b13 s after/],
+  ['record-librdkafka.client', /"billing" is stuck at offset 32 in partition 1\b/, /fails on (a|the) record/],
+  ['record-kafka-python.coordinator', /"mailing" is stuck at offset 17 in partition 0 of topic "newsletters"/, /fails on (a|the) record/],
+  ['record-kip848.client', /"routing" is stuck at offset 30 in partition 2\b/, /fails on (a|the) record/],
+  [
+    'record-aiokafka.coordinator',
+    /"matching" is stuck at offset 29 in partition 1 of topic "offers"/,
+    /up to offset 66/,
+    /partitions 0 and 2 .*advanced/,
+  ],
+];
+
+for (const [name, title, ...facts] of faults) {
+  test(`${name} has one problem, with its deciding numbers`, async (t) => {
+    const problems = await problemsIn(pathOf(name));
+    t.is(problems.length, 1, problems.map(({ text }) => text).join('\n'));
+    t.regex(problems[0]?.title ?? '', title);
+    for (const fact of facts) t.regex(problems[0]?.text ?? '', fact);
+  });
+}
+
+for (const [name] of faults.filter(([name]) => name.startsWith('record-'))) {
+  test(`the command that summary suggests for ${name} shows the record that is not JSON`, async (t) => {
+    const { stdout } = await runCli(['summary', '-f', 'table', pathOf(name)]);
+    const [record = ''] = /record:\S+/.exec(stdout) ?? [];
+    t.regex((await runCli(['show', record, '--show-records', pathOf(name)])).stdout, /<item\/>/);
+  });
+}
+
+test('a commit that stays put is no problem if the capture lacks the fetches of its partition', async (t) => {
+  t.deepEqual(await problemsIn(pathOf('record-kip848.coordinator')), []);
+});
 
 for (const file of readdirSync(FOLDER).filter((name) => /^healthy-.*\.pcap\.gz$/.test(name))) {
   test(`the consumers of ${file} have no problem`, async (t) => {
-    t.deepEqual(await problemsIn(file), []);
+    t.deepEqual(await problemsIn(`${FOLDER}/${file}`), []);
   });
 }
