@@ -144,7 +144,8 @@ for (const [about, release, maxVersion, request, isReported] of [
 
 for (const [about, earlier, isSuspected] of [
   ['never responded to', [], true],
-  ['has responded to', [describe(0.5, 'topic:orders', [])], false],
+  ['has served only in an older version', [describe(0.5, 'topic:orders', [], { version: 3 })], true],
+  ['has served in that version', [describe(0.5, 'topic:orders', [])], false],
 ] as const)
   test.serial(`the version is ${isSuspected ? '' : 'not '}suspected if a broker closes on an API that it ${about}`, async (t) => {
     const attempt = (at: number) =>
@@ -153,6 +154,7 @@ for (const [about, earlier, isSuspected] of [
       fileOf(t, connectionFrom('ops', [metadata(0, []), ...earlier]), attempt(1), attempt(5)),
       'closed-unanswered',
     );
-    t.regex(text, /Each request was DescribeConfigs version 4/);
+    t.regex(text, /closed 2 connections/);
+    t.is(text.includes('Each request was DescribeConfigs version 4'), isSuspected);
     t.is(text.includes('does not support that version'), isSuspected);
   });

@@ -380,7 +380,7 @@ export const connectionScenes: readonly Scene[] = [
     code: 'closed-unanswered',
     about: 'SASL sessions of different ages have not expired',
     trigger: [closedAfterOldLogin(1, 5), closedAfterOldLogin(10, 30)],
-    script: /closed 2 connections instead of responding\. Each request was DescribeConfigs version 4\.$/,
+    script: /closed 2 connections instead of responding\.$/,
     also: ['secrets-readable'],
     nearMiss: [served],
   },

@@ -95,7 +95,11 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       quantityColumn(facts, 'bytes sent', sum('bytes'), size),
       {
         heading: 'largest batch',
-        of: (flow) => size(maxOf(sentBy(flow), (sent) => sent.largestBatchBytes) || null),
+        // In the unit of max.message.bytes and of the findings about it.
+        of: (flow) => {
+          const bytes = maxOf(sentBy(flow), (sent) => sent.largestBatchBytes);
+          return bytes > 0 ? say.bytes(bytes) : null;
+        },
         isNumber: true,
         isExtra: true,
       },

@@ -93,12 +93,15 @@ function commonVersion(cluster: Cluster, oldest: readonly Closing[], isRepeated:
   const { offer, apis } = cluster.servers.of(server);
   const isSame = oldest.every(({ origin, apiVersion }) => origin.apiKey === apiKey && apiVersion === first.apiVersion);
   if (!isSame || offer !== null) return { cause: [] };
+  const served = [...cluster.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
+  if (served.some((version) => version >= first.apiVersion)) return { cause: [] };
   const isPrompt = oldest.every(({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS);
-  const isSuspect = isRepeated && isPrompt && !apis.has(apiKey);
+  // `served` lacks the versions whose responses all had an error.
+  const isSuspect = isRepeated && isPrompt && (served.length > 0 || !apis.has(apiKey));
   return {
     cause: [
       message`${oldest.length === 1 ? 'the' : 'each'} request was ${say.api(apiKey)} version ${first.apiVersion}`,
-      isSuspect && message`the broker responded to other APIs, and the capture has no ApiVersions response from it`,
+      isSuspect && message`the broker responded to other requests, and the capture has no ApiVersions response from it`,
     ],
     probableCause: isSuspect && message`the broker does not support that version`,
   };
