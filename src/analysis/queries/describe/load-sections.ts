@@ -82,7 +82,7 @@ function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sente
   const replicas = held.length === 0 ? plain('no replica') : say.counted(held.length, 'replica');
   return say.joined(
     '; ',
-    message`${say.broker(broker)} holds ${replicas} of the ${say.counted(listed, 'partition')} whose replicas the capture lists`,
+    message`${say.broker(broker)} holds ${replicas} of the ${say.counted(listed, 'listed partition')}`,
     offline > 0 && message`${say.number(offline)} of them ${offline === 1 ? 'is' : 'are'} offline`,
   );
 }
