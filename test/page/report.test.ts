@@ -383,7 +383,7 @@ for (const [what, args, isClear] of [
   ['a filtered incident', ['--client-id', 'tracker', path], false],
 ] as const) {
   test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {
-    t.is(visibleText((await pageOf(...args)).html).includes('No check for a known fault found a problem'), isClear);
+    t.is(visibleText((await pageOf(...args)).html).includes('No fault check found a problem'), isClear);
   });
 }
 
@@ -414,5 +414,5 @@ test('a page without data is smaller than 600 KB', async (t) => {
 test('a report lists the failures that no finding covers, in place of its verdict', async (t) => {
   const text = visibleText((await pageOf('test/data/findings/rewind-while-a-member-runs.pcap.gz')).html);
   t.regex(text, /Failures that no finding covers.*ops-script.*UNKNOWN_MEMBER_ID/s);
-  t.notRegex(text, /No check for a known fault/);
+  t.notRegex(text, /No fault check/);
 });

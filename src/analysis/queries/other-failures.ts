@@ -50,7 +50,7 @@ export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailu
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
   const { cluster, filteredCounts } = scope;
   const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
-  const isCovered = errorCoverage(found);
+  const coverages = [errorCoverage(found), leaderChangeCoverage(found)];
   const others = failurePartsOf(cluster, filteredCounts.requests.errors).filter(
     ({ episode, code, topic }) =>
       code !== THROTTLED &&
@@ -58,7 +58,7 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
       !routineFailures(cluster).has(episode) &&
       (topic === null || scope.hasResource({ type: TOPIC, name: topic.name })) &&
       outageBehindFailure(cluster, episode) === undefined &&
-      !isCovered(episode),
+      !coverages.some((isCovered) => isCovered(episode)),
   );
   return grouped(inOrder(others), ({ origin, code, broker }) => [broker.clusterId, origin.apiKey, code])
     .flatMap((alike) => {
@@ -78,20 +78,27 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
     });
 }
 
-/** Returns a test of whether a finding of that time names an error's code and its client or group, or the change of leader behind it. */
+/** Returns a test of whether a finding of that time names an error's code, and its client or group. */
 function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
   const named = found.flatMap(({ linked: { finding } }) => (finding.about.errors ?? []).map((code) => ({ code, finding })));
   const byCode = indexed(named, ({ code }) => code);
-  const leaderChanges = found.flatMap(({ linked: { rule, finding } }) => (rule.code === 'leader-changed' ? finding : []));
   return (failure) => {
-    const { code, topic, group, origin } = failure;
+    const { code, group, origin } = failure;
     const hasClient = ({ about: { clients = [], groups = [] } }: Finding) =>
       clients.some(({ id, host }) => id === origin.client.id && host === origin.client.host) || groups.some((each) => each === group);
-    const hasTopic = ({ about: { topics = [] } }: Finding) => topics.some(({ likely }) => likely === topic?.likely);
-    return (
-      (byCode.get(code) ?? []).some(({ finding }) => isDuring(finding, failure) && hasClient(finding)) ||
-      (leaderErrors.has(code) && leaderChanges.some((finding) => isDuring(finding, failure) && hasTopic(finding)))
-    );
+    return (byCode.get(code) ?? []).some(({ finding }) => isDuring(finding, failure) && hasClient(finding));
+  };
+}
+
+/** Returns a test of whether an error only told a client of a change of leader that a finding reports. */
+export function leaderChangeCoverage(found: readonly Found[]): (failure: Failure) => boolean {
+  const changes = found.flatMap(({ linked: { rule, finding } }) =>
+    rule.code === 'leader-changed' ? (finding.about.topics ?? []).map(({ likely }) => ({ topic: likely, finding })) : [],
+  );
+  const byTopic = indexed(changes, ({ topic }) => topic);
+  return (failure) => {
+    const { code, topic } = failure;
+    return leaderErrors.has(code) && topic !== null && (byTopic.get(topic.likely) ?? []).some(({ finding }) => isDuring(finding, failure));
   };
 }
 

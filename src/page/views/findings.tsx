@@ -37,7 +37,7 @@ export function Findings() {
       {problems + risks.length === 0 && !(isComplete && report.failures.length > 0) && (
         <p class={isComplete ? 'verdict complete' : 'verdict'}>
           {isComplete
-            ? 'No check for a known fault found a problem. That does not mean that all is well: look at the topic, group or client that you care about.'
+            ? 'No fault check found a problem. That does not mean that all is well: look at the topic, group or client that you care about.'
             : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}

@@ -549,7 +549,7 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     REPLICA_NOT_AVAILABLE: success('a follower is offline, but the partition has a leader', 'A broker is restarting.'),
     INVALID_REPLICATION_FACTOR: { meaning: 'the topic cannot be auto-created with more replicas than there are brokers' },
   },
-  OffsetCommit: { FENCED_INSTANCE_ID: INSTANCE_ID },
+  OffsetCommit: { FENCED_INSTANCE_ID: INSTANCE_ID, UNKNOWN_MEMBER_ID: { fields: ['generationIdOrMemberEpoch'] } },
   OffsetFetch: { GROUP_ID_NOT_FOUND: success('the group has no committed offsets', 'The group is new.') },
   FindCoordinator: { COORDINATOR_NOT_AVAILABLE: { fields: ['keyType'] } },
   JoinGroup: {

@@ -336,7 +336,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'errors are counted in the time window',
     [...ORDERS, '--until', '+3.5s'],
     [shop(...range(30).map(refused))],
-    /: 4 responses to client "shop", for up to 8 records/,
+    /: 4 responses from broker \S+ to client "shop", for up to 8 records/,
   ],
   ['the head has the partitions of the time window', [...ORDERS, '--until', '+10s'], grows, /^2 partitions, 2 replicas/m],
   ['an open transaction is named in its own topic', ['--topic', 'refunds'], [transactions], /one open at the end/],

@@ -45,7 +45,7 @@ for (const [about, connections, says] of listed) {
   test(`summary lists ${about} in place of its verdict`, async (t) => {
     const text = await summaryOf(t, connections);
     t.regex(text.slice(text.indexOf(HEADING)), says);
-    t.notRegex(text, /No check for a known fault/);
+    t.notRegex(text, /No fault check/);
   });
 }
 
@@ -62,7 +62,7 @@ const unlisted: readonly (readonly [about: string, connections: ScriptedConnecti
 for (const [about, connections] of unlisted) {
   test(`the failures of summary leave out ${about}`, async (t) => {
     const text = await summaryOf(t, connections);
-    t.regex(text, /No check for a known fault matched|What stands out/);
+    t.regex(text, /No fault check matched|What stands out/);
     t.false(text.includes(HEADING));
   });
 }
@@ -108,7 +108,11 @@ const recordings: readonly (readonly [name: string, command: string[], says: Reg
   ['controller-is-gone', ['summary', '-f', 'table'], CONTROLLER],
   ['controller-is-gone', ['describe', '-f', 'table'], CONTROLLER],
   ['controller-is-gone', ['describe', '-f', 'table', '--resource', 'broker:2'], CONTROLLER],
-  ['rewind-while-a-member-runs', ['summary', '-f', 'table'], /"ops-script" .* failed twice with UNKNOWN_MEMBER_ID at broker 2/],
+  [
+    'rewind-while-a-member-runs',
+    ['summary', '-f', 'table'],
+    /"ops-script" .* failed twice with UNKNOWN_MEMBER_ID at broker 2\. The commit came from outside/,
+  ],
   ['rewind-while-a-member-runs', ['describe', '-f', 'table', '--group', 'ledger'], /UNKNOWN_MEMBER_ID .* to client "ops-script"/],
   ['sequence-error-stops-a-producer', ['summary', '-f', 'table'], /"writer0-idem" stopped producing after OUT_OF_ORDER_SEQUENCE_NUMBER/],
 ];

@@ -492,7 +492,7 @@ test('without a problem, summary shows the unusual clients of 5,000 on one scree
   const [screen = ''] = String(stdout).split(/\n\nNetwork/);
   t.regex(
     screen,
-    /No check for a known fault matched .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
+    /No fault check matched .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
   );
   t.regex(screen, /4,99\d more clients, 99\d of them unusual\. A client's page: kafka-dissect[\s\\]+describe --client-id ID/);
   t.notRegex(screen, /steady-/);
@@ -509,10 +509,7 @@ test('summary shows steady clients only where there are few', async (t) => {
     return (await runCli(['summary', '-f', 'table', path])).stdout;
   };
   t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms until the next one/);
-  t.regex(
-    await screenOf(4),
-    /No check for a known fault matched .*\n\n4 clients\. A client's page: kafka-dissect describe --client-id ID /s,
-  );
+  t.regex(await screenOf(4), /No fault check matched .*\n\n4 clients\. A client's page: kafka-dissect describe --client-id ID /s);
 });
 
 test('the verdict does not take the largest topics and groups for all of them', async (t) => {
@@ -522,7 +519,7 @@ test('the verdict does not take the largest topics and groups for all of them', 
       commit(n + 0.5, `group${n}`, { [`topic${n}-0`]: { committedOffset: 1 } }),
     ]);
     const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, `${count}.pcap`, captureOf(app(1, script)))]);
-    return /No check for a known fault matched \(\d+ requests, (.* groups)/.exec(stdout)?.[1];
+    return /No fault check matched \(\d+ requests, (.* groups)/.exec(stdout)?.[1];
   };
   t.deepEqual([await verdictOf(9), await verdictOf(25)], ['9 topics, 9 groups', '25 topics, 25 groups']);
 });

@@ -42,5 +42,5 @@ for (const [about, connection, says] of cases) {
 
 test('a summary without findings counts the topics that its tables name', async (t) => {
   const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(connectionFrom('ops', [createTopic(1)])))]);
-  t.regex(stdout, /No check for a known fault matched \(1 request, 1 topic,/);
+  t.regex(stdout, /No fault check matched \(1 request, 1 topic,/);
 });

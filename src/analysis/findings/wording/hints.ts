@@ -5,7 +5,7 @@ import type { Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { DESCRIBE_CONFIGS, FIND_COORDINATOR } from '../../../protocol/schema/api-keys.ts';
+import { DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
 import { configKey, configKeys, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs/key-table.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -22,7 +22,7 @@ import * as say from '../say.ts';
 import { missingCoordinatorSentence } from './coordinators.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
-const [INCONSISTENT_GROUP_PROTOCOL] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL');
+const [INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER_ID] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL', 'UNKNOWN_MEMBER_ID');
 
 /** An explanation of an error that is more specific than the meaning of its code. */
 export interface Hint {
@@ -44,6 +44,7 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR)
     return coordinatorHint(cluster, origin, details.transactionalId !== null);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
+  if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (resource === null) return null;
   if (code === UNKNOWN_TOPIC && topic !== null) return unknownTopicHint(cluster, topic, last);
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
@@ -56,6 +57,12 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
     probableCause: message`the broker is too old for resources of this type`,
     ofRefusalRow: message`the broker may be too old for resources of this type`,
   };
+}
+
+/** Tools, and consumers that assign their own partitions, commit with generation -1 (`ClassicGroup.validateOffsetCommit`). */
+function nonMemberHint({ fields }: Failure['details']): Hint | null {
+  if (!fields.some(([name, value]) => name === 'generationIdOrMemberEpoch' && value === -1)) return null;
+  return { sentence: message`the commit came from outside the group, which Kafka accepts only while the group has no members` };
 }
 
 function inBothPlaces(sentence: Message): Hint {

@@ -17,7 +17,7 @@ import { missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { reportedErrors, routineFailures } from '../../inference/requests/triage.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Found, foldedFindings } from '../findings.ts';
-import { otherFailures } from '../other-failures.ts';
+import { leaderChangeCoverage, otherFailures } from '../other-failures.ts';
 import { failedAttempts, tlsAlerts } from './attempt-events.ts';
 import { closeEvents } from './close-events.ts';
 import { type Event, eventSection } from './events.ts';
@@ -89,7 +89,9 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const own = (subjects.brokers.length > 0 ? facts.failuresByServer : facts.failures).filter(({ topic, group, broker, origin }) =>
     isConcerned({ topics: [topic], groups: [group], brokers: [broker], clients: [origin.client] }),
   );
-  const isShown = ({ episode }: FailurePart) => !routineFailures(facts.cluster).has(episode);
+  const isOfLeaderChange = leaderChangeCoverage(findingsAbout(facts, subjects));
+  const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.cluster).has(episode);
+  const isShown = (part: FailurePart) => reported.has(part.episode) || !(isRoutine(part) || isOfLeaderChange(part.episode));
   const kinds = grouped(own.filter(isShown), ({ code, origin, details: { login, message: text } }) => [
     code,
     origin.apiKey,
@@ -102,7 +104,9 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
     weight: countResponses(alike) + (alike.some(({ episode }) => reported.get(episode)) ? 1e6 : 0),
     text: () => (alike[0].code === THROTTLED ? [throttleSentence(subjects, alike)] : errorSentences(facts, subjects, alike)),
   }));
-  const routine = routineCounts(own.filter((failure) => !isShown(failure)));
+  const unlisted = own.filter((failure) => !isShown(failure));
+  const reason = unlisted.every(isRoutine) ? 'a retry soon succeeded' : 'a retry soon succeeded or the leader changed';
+  const routine = routineCounts(unlisted);
   const events = [
     ...errors,
     ...[shrunkListings, closeEvents, failedAttempts, tlsAlerts, overdueRequests].flatMap((eventsOf) => eventsOf(facts, subjects)),
@@ -110,7 +114,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const title = 'Errors and closed connections';
   // The model keeps no failure for an error that is a normal step of the protocol.
   if (events.length + routine.length === 0) return { title, absent: 'unusual errors' };
-  const note = message`${events.length > 0 ? 'not listed, since a retry soon succeeded' : 'only errors whose retry soon succeeded'}: ${say.joined(', ', ...routine)}`;
+  const note = message`not listed, since ${reason}: ${say.joined(', ', ...routine)}`;
   return eventSection(facts, title, events, routine.length > 0 ? note : undefined);
 }
 
