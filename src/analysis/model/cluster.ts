@@ -75,10 +75,10 @@ export class Cluster {
   readonly offsets = new Offsets(this.limits, this.brokers, this.traffic.resolution);
   readonly shares = new Shares(this.limits, this.brokers);
   readonly sharePartitions = new SharePartitions(this.limits, this.brokers);
-  readonly groups = new Groups(this.limits, this.brokers, this.topics);
+  readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
+  readonly groups = new Groups(this.limits, this.brokers, this.topics, this.fetchers);
   readonly groupDescriptions = new GroupDescriptions(this.limits, this.brokers);
   readonly groupStarts = new GroupStarts(this.limits, this.brokers);
-  readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
   readonly producers = new Producers(this.limits, this.brokers, this.topics, this.traffic.resolution);
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);

@@ -7,6 +7,7 @@ import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { originText } from './clients.ts';
+import type { Fetchers } from './fetchers.ts';
 import { Member, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -56,6 +57,7 @@ export class Groups extends PerClusterStore {
   /** Changes that a member has sent since its epoch began. They take effect in its next epoch. */
   readonly resubscriptions = this.map<Member, Subscribed>('subscriptions', MAX_GROUP_MEMBERS, jsonLength);
   readonly #topics: Topics;
+  readonly #fetchers: Fetchers;
   readonly #members = this.list<Member>(
     'group members',
     MAX_GROUP_MEMBERS,
@@ -74,8 +76,9 @@ export class Groups extends PerClusterStore {
   /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
   readonly #onlyGroup = this.perCluster<Client, string | null>('clients of groups', MAX_GROUP_MEMBERS);
 
-  constructor(limits: Limits, brokers: Brokers, topics: Topics) {
+  constructor(limits: Limits, brokers: Brokers, topics: Topics, fetchers: Fetchers) {
     super(limits, brokers);
+    this.#fetchers = fetchers;
     this.#topics = topics;
   }
 
@@ -162,7 +165,15 @@ export class Groups extends PerClusterStore {
     });
   }
 
+  /** Records that the coordinator accepted the latest request of a member. */
+  accepted(member: Member): void {
+    if (member.end !== null) return;
+    member.silence = null;
+    member.fetchedAt = this.#fetchers.lastRecordsAt(member.latest.client);
+  }
+
   ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
+    if (how === 'left') this.accepted(member);
     member.end ??= { how, origin: member.latest, reason: reason ? shortened(reason) : null };
   }
 

@@ -67,8 +67,11 @@ export class Member {
   statuses: readonly Status[] = NO_STATUSES;
   /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
   end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null = null;
-  /** The last Fetch response with records that its client got before the member left; null if there is none, or it has not left. */
-  fetchedBeforeLeaving: PacketPosition | null = null;
+  /** The latest Fetch response with records that its client had got when the coordinator last accepted a request of the member. */
+  fetchedAt: PacketPosition | null = null;
+  /** Its last two commits that advanced an offset. The last one may be the commit with which it gave up its partitions. */
+  advancedAt: PacketPosition | null = null;
+  advancedBefore: PacketPosition | null = null;
 
   constructor(origin: Origin, groupId: string, id: string, isNew: boolean) {
     this.groupId = groupId;

@@ -123,7 +123,10 @@ export class Offsets extends PerClusterStore {
 
   committed(event: Commit, at = event.origin.last): void {
     const offset = this.#of(event);
-    if (event.offset > (offset.committed.value ?? event.offset)) notePause(offset, event);
+    if (event.offset > (offset.committed.value ?? event.offset)) {
+      notePause(offset, event);
+      if (event.member) noteProgress(event.member, at);
+    }
     offset.member = event.member ?? null;
     offset.committed.set(at, event.offset);
     offset.committer = event.origin;
@@ -221,6 +224,12 @@ export class Offsets extends PerClusterStore {
     });
     return this.#offsets.ensure([server, partition, topic, group].join(' '), create);
   }
+}
+
+function noteProgress(member: Member, at: PacketPosition): void {
+  if (member.advancedAt === at) return;
+  member.advancedBefore = member.advancedAt;
+  member.advancedAt = at;
 }
 
 function notePause(offset: GroupOffset, { origin, member = null }: Commit): void {

@@ -8,7 +8,7 @@ import type { Member } from '../model/members.ts';
 import { type Assignment, PENDING } from '../model/participants.ts';
 import { fetchedOffsets, topicOf } from './commits.ts';
 import { heartbeats } from './heartbeats.ts';
-import { readLeaving, readResult, removalErrors } from './members.ts';
+import { readResult, removalErrors } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
@@ -21,15 +21,11 @@ export const groupMembers: Reader = {
   JoinGroup: readJoin,
   SyncGroup: readSync,
   Heartbeat: classicMember,
-  LeaveGroup({ origin, request, response }, cluster) {
+  LeaveGroup({ origin, request, response }, { groups }) {
     if (request === null || response?.errorCode) return;
     const unknown = new Set(response?.members?.flatMap(({ memberId, errorCode }) => (removalErrors.has(errorCode) ? memberId : [])));
-    for (const { memberId, reason } of request.members ?? [{ memberId: request.memberId, reason: null }]) {
-      if (!memberId) continue;
-      const member = cluster.groups.seen(origin, request.groupId, memberId, 0);
-      if (unknown.has(memberId)) cluster.groups.ended(member, 'removed', reason);
-      else readLeaving(cluster, member, reason);
-    }
+    for (const { memberId, reason } of request.members ?? [{ memberId: request.memberId, reason: null }])
+      if (memberId) groups.ended(groups.seen(origin, request.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
   },
   OffsetCommit({ origin, request, response }, { groups }) {
     if (!request?.memberId) return;

@@ -7,7 +7,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
-import { readLeaving, readResult } from './members.ts';
+import { readResult } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /**
@@ -19,8 +19,8 @@ const EXPANDED_PARTITIONS = 10_000;
 
 /** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
 export const heartbeats: Reader = {
-  ConsumerGroupHeartbeat: (exchange, cluster) => consumerHeartbeat(exchange, cluster, 'consumer'),
-  ShareGroupHeartbeat: (exchange, cluster) => consumerHeartbeat(exchange, cluster, 'share'),
+  ConsumerGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'consumer'),
+  ShareGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'share'),
   StreamsGroupHeartbeat: streamsHeartbeat,
 };
 
@@ -37,9 +37,8 @@ interface Changes {
 }
 
 /** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. Returns null unless it is in the group afterwards. */
-function readHeartbeat(exchange: Heartbeat, cluster: Cluster, protocol: Member['protocol'], changes: Changes): Member | null {
+function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['protocol'], changes: Changes): Member | null {
   const { origin, request, response } = exchange;
-  const { groups } = cluster;
   const memberId = request?.memberId || response?.memberId;
   if (request === null || !memberId) return null;
   const { groupId, memberEpoch } = request;
@@ -56,7 +55,7 @@ function readHeartbeat(exchange: Heartbeat, cluster: Cluster, protocol: Member['
   const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
   member.protocol = protocol;
   readResult(groups, member, response?.errorCode, instanceId);
-  if (memberEpoch < 0 && !response?.errorCode) readLeaving(cluster, member);
+  if (memberEpoch < 0 && !response?.errorCode) groups.ended(member, 'left');
   if (member.end !== null || memberEpoch < 0) return null;
   if (rebalanceTimeoutMs > 0) {
     member.pollIntervalMillis = rebalanceTimeoutMs;
@@ -105,7 +104,7 @@ function readChanges(
 
 function consumerHeartbeat(
   exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat'>,
-  cluster: Cluster,
+  groups: Groups,
   protocol: 'consumer' | 'share',
 ): void {
   const { request, response } = exchange;
@@ -113,7 +112,7 @@ function consumerHeartbeat(
   const { subscribedTopicNames: topics } = request;
   const { subscribedTopicRegex: pattern = null, serverAssignor, topicPartitions } = 'serverAssignor' in request ? request : {};
   const given = assignmentById(response?.assignment?.topicPartitions);
-  readHeartbeat(exchange, cluster, protocol, {
+  readHeartbeat(exchange, groups, protocol, {
     // An empty pattern removes the pattern.
     subscribed: { ...(topics && { topics }), ...(pattern !== null && { pattern }), ...(serverAssignor && { assignors: [serverAssignor] }) },
     owned: assignmentById(topicPartitions),
@@ -131,7 +130,7 @@ function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, clust
   if (sent) groups.topologies.set(origin.server, request.groupId, sent);
   const pattern = sent?.flatMap(({ patterns }) => patterns).join('|');
   const tasks = isAccepted ? response.activeTasks : null;
-  const member = readHeartbeat(exchange, cluster, 'streams', {
+  const member = readHeartbeat(exchange, groups, 'streams', {
     subscribed: sent ? { topics: sent.flatMap(({ sources }) => sources), pattern } : {},
     given: tasks ? partitionsOfTasks(cluster, origin, request.groupId, tasks) : undefined,
     givenCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,

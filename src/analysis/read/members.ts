@@ -1,5 +1,4 @@
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 
@@ -12,15 +11,9 @@ const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
 /** `errorCode` is undefined without a response. `instanceId` is the `group.instance.id` in the request. */
 export function readResult(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
   if (errorCode === undefined) return;
-  if (errorCode === 0) member.silence = null;
+  if (errorCode === 0) groups.accepted(member);
   if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.latest.last;
   else if (instanceId) groups.identified(member, instanceId);
   if (coordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
   if (removalErrors.has(errorCode)) groups.ended(member, 'removed');
-}
-
-/** Records that a member left with its latest request. */
-export function readLeaving({ groups, fetchers }: Cluster, member: Member, reason?: string | null): void {
-  if (member.end === null) member.fetchedBeforeLeaving = fetchers.lastRecordsAt(member.latest.client);
-  groups.ended(member, 'left', reason);
 }

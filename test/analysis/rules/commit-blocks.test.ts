@@ -26,6 +26,10 @@ const restarts = (leavesAt: number): ScriptedConnection[] => [
   ),
 ];
 
+/** Processes that each start at offset 7, and commit partition 1 up to `other`. */
+const crashes = (count: number, other: (start: number) => number) =>
+  range(count).map((n) => connectionOnPort('reader', n, join(5 * n, n + 1), commitsBoth(5 * n + 1, other(n)), reads(5 * n + 2, 7, 10, 17)));
+
 const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp]> = {
   'fetched on for 14 seconds': [[consumerConnection(keepsFetching(14), passesOver(14))], /^$/],
   'fetched on for 29 seconds': [[consumerConnection(keepsFetching(29), passesOver(29))], /^notice: .* from a slow record\.$/],
@@ -49,6 +53,12 @@ const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp
     /^notice: .* just commits this partition rarely\.$/,
   ],
   'not committed before a restart either': [restarts(10), /^problem: .* stopped at the same offset before it restarted or rejoined\./],
+  'the start of three processes that advance in the other partition': [
+    crashes(3, (n) => n),
+    /^problem: .* started over at that offset 3 times/,
+  ],
+  'the start of two processes that advance in the other partition': [crashes(2, (n) => n), /^$/],
+  'the start of three processes that advance nowhere': [crashes(3, () => 0), /^$/],
   'committed just before a restart': [restarts(2), /^notice: .* from a paused partition\.$/],
 };
 

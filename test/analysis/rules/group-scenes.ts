@@ -28,6 +28,12 @@ const leavesEachMinute = (rebalanceTimeoutMs: number) => {
 const joinsWithPollInterval = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs: 20_000 });
 const joinsWithSession = (at: number, sessionTimeoutMs: number) => changed(join(at, 3, 'b'), { sessionTimeoutMs });
 const leavesAfterFetch = [joinsWithPollInterval(1, 1), reads(5, 0, 10, 10), leave(25)];
+const stopsHeartbeatsAt = (at: number) => [
+  asStatic(joinsWithPollInterval(1, 1)),
+  reads(5, 0, 10, 10),
+  heartbeat(at),
+  heartbeat(100, 'member-1', 25),
+];
 /** A member that is silent from second 2 until `at`, and then gets UNKNOWN_MEMBER_ID. */
 const removed = (id: string, port: number, at: number) =>
   connectionOnPort(id, port, join(1, 1, id), sync(2, id, [port]), heartbeat(at, id, 25));
@@ -385,6 +391,22 @@ export const groupScenes: readonly Scene[] = [
     script: /^problem: Session timeout \(8 s\) expired in group "billing": no heartbeat for 9 s \|/,
     also: ['request-refused'],
     nearMiss: [connectionOnPort('worker', 0, heartbeat(1, 'a'), heartbeat(10, 'a', 25), joinsWithSession(11, 10_000))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'the heartbeats of a static member stop one poll interval after its Fetch',
+    trigger: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24))],
+    script: /^problem: Heartbeats in group "billing" stopped at max.poll.interval.ms \(20 s\), and the session expired \|/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24).slice(0, -1), heartbeat(60))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'the heartbeats of a static member stop long after its poll interval',
+    trigger: [connectionOnPort('worker', 0, stopsHeartbeatsAt(40))],
+    script: /^problem: Session timeout \(45 s\) expired (?!.*poll)/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('worker', 0, stopsHeartbeatsAt(60))],
   },
   {
     code: 'group-unsettled',

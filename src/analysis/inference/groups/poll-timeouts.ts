@@ -2,6 +2,7 @@ import { maxOf } from '../../../base/collections.ts';
 import { keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Membership } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
@@ -11,6 +12,7 @@ import { secondsOf } from '../../model/series.ts';
 import { AUTO_COMMIT_MILLIS } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { wouldShowClosing } from '../coverage.ts';
+import type { Removal } from './removals.ts';
 import { successorOf, timeoutSourceOf } from './timeouts.ts';
 
 // A consumer leaves its group by itself if its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`), and joins
@@ -24,6 +26,8 @@ import { successorOf, timeoutSourceOf } from './timeouts.ts';
 const POLL_KEY = 'max.poll.interval.ms';
 /** A poll may come a little before or after a Fetch response, and librdkafka checks the interval only twice a second. */
 const TOLERANCE_MILLIS = 750;
+/** Kafka's documentation recommends a heartbeat interval of at most a third of the session timeout. */
+const HEARTBEATS_PER_SESSION = 3;
 /** A consumer that is being closed disconnects within this time after it left. */
 const SHUTDOWN_MILLIS = 2000;
 
@@ -41,7 +45,8 @@ export interface PollTimeout {
 }
 
 export interface Wait {
-  readonly since: 'fetch' | 'assignment';
+  /** The last Fetch that returned records, the last commit that advanced an offset, or the assignment. */
+  readonly since: 'fetch' | 'commit' | 'assignment';
   readonly millis: number;
 }
 
@@ -59,14 +64,37 @@ function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly Committe
   const { origin, reason } = end;
   if (reason === null ? !keptRunning(cluster, member, origin) : !/poll/i.test(reason)) return null;
 
-  const waits = waitsOf(member, origin);
+  const waits = waitsUntil(member, origin.first);
   const intervalMillis = pollIntervalOf(cluster, member, waits, reason !== null);
   const exact = intervalMillis === null ? undefined : waits.find((wait) => lastsFor(wait, intervalMillis));
-  const wait = exact ?? waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS) ?? null;
-  const timeout = { member, origin, intervalMillis, wait };
-  if (reason !== null) return { ...timeout, isCertain: true };
-  const isProbable = successorOf(cluster, member) !== undefined && mayHaveExceeded(timeout, lags);
-  return exact || isProbable ? { ...timeout, isCertain: exact !== undefined } : null;
+  const long = waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS);
+  const commit = waitSinceCommit(member, origin.first);
+  const isCertain = reason !== null || exact !== undefined;
+  const timeout = { member, origin, intervalMillis, wait: exact ?? (long?.since === 'fetch' ? long : (commit ?? long ?? null)), isCertain };
+  if (isCertain) return timeout;
+
+  // An automatic commit may follow the last poll.
+  const hasProgressed =
+    commit !== null && commit.millis <= Math.max(2 * TOLERANCE_MILLIS, (intervalMillis ?? 0) - AUTO_COMMIT_MILLIS - TOLERANCE_MILLIS);
+  if (hasProgressed || (long === undefined && member.isNew) || successorOf(cluster, member) === undefined) return null;
+  // Without any record or commit, only the length of the membership suggests a timeout.
+  const hasWorked = lags.length > 0 || member.fetchedAt !== null;
+  return hasWorked || long === undefined || long.millis <= 2 * (intervalMillis ?? 0) ? timeout : null;
+}
+
+/**
+ * The poll interval of a member whose heartbeats stopped about that long after it got records or partitions; otherwise null. A static
+ * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
+ */
+export function pollIntervalBehind(cluster: Cluster, { member, first: lastRequest, timeout }: Removal): number | null {
+  if (member.instanceId === null && member.protocol !== 'consumer') return null;
+  const waits = waitsUntil(member, lastRequest);
+  const intervalMillis = pollIntervalOf(cluster, member, waits, false);
+  if (intervalMillis === null) return null;
+  const heartbeatMillis = member.heartbeatIntervalMillis ?? (timeout?.millis ?? 0) / HEARTBEATS_PER_SESSION;
+  const isAtInterval = ({ millis }: Wait) =>
+    millis > intervalMillis - heartbeatMillis - TOLERANCE_MILLIS && millis < intervalMillis + TOLERANCE_MILLIS;
+  return waits.some(isAtInterval) ? intervalMillis : null;
 }
 
 function keptRunning(cluster: Cluster, member: Member, leave: Origin): boolean {
@@ -74,14 +102,20 @@ function keptRunning(cluster: Cluster, member: Member, leave: Origin): boolean {
   return wouldShowClosing(cluster) && elapsed(leave.first, connectionOf(cluster, leave)?.ended ?? cluster.capture.end) >= SHUTDOWN_MILLIS;
 }
 
-function waitsOf({ fetchedBeforeLeaving: fetched, assignment, origin, isNew }: Member, leave: Origin): Wait[] {
+function waitsUntil({ fetchedAt: fetched, assignment, origin, isNew }: Member, end: PacketPosition): Wait[] {
   // An earlier Fetch belongs to the previous membership.
   const hasFetched = fetched !== null && !(isNew && isAfter(origin.first, fetched));
   const assigned = assignment?.since ?? (isNew ? origin.last : null);
   return [
-    ...(hasFetched ? [{ since: 'fetch', millis: elapsed(fetched, leave.first) } as const] : []),
-    ...(assigned ? [{ since: 'assignment', millis: elapsed(assigned, leave.first) } as const] : []),
+    ...(hasFetched ? [{ since: 'fetch', millis: elapsed(fetched, end) } as const] : []),
+    ...(assigned ? [{ since: 'assignment', millis: elapsed(assigned, end) } as const] : []),
   ];
+}
+
+/** Leaves out the commit that a consumer sends as it gives up its partitions. */
+function waitSinceCommit({ advancedAt, advancedBefore }: Member, end: PacketPosition): Wait | null {
+  const millis = [advancedAt, advancedBefore].map((at) => elapsed(at, end)).find((each) => each > TOLERANCE_MILLIS);
+  return millis === undefined ? advancedBefore && { since: 'commit', millis: 0 } : { since: 'commit', millis };
 }
 
 function lastsFor({ millis }: Wait, intervalMillis: number): boolean {
@@ -99,23 +133,6 @@ function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[]
   // aiokafka sends its session timeout there by default, and version 0 of JoinGroup has no such field.
   const isOwnValue = pollIntervalMillis !== sessionTimeoutMillis || hasReason || waits.some((wait) => lastsFor(wait, pollIntervalMillis));
   return isOwnValue ? pollIntervalMillis : null;
-}
-
-/** Whether nothing shows that the consumer polled within its last interval. */
-function mayHaveExceeded(
-  { member, origin, intervalMillis, wait }: Omit<PollTimeout, 'isCertain'>,
-  lags: readonly CommittedOffset[],
-): boolean {
-  if (wait === null && member.isNew) return false;
-  const leftAt = secondsOf(origin.first);
-  const own = lags.filter(({ committer }) => committer?.client === origin.client);
-  // Without any record or commit, only the length of the membership suggests a timeout.
-  const hasWorked = lags.length > 0 || member.fetchedBeforeLeaving !== null;
-  if (!hasWorked && wait !== null && wait.millis > 2 * (intervalMillis ?? 0)) return false;
-  // An automatic commit may follow the last poll, and a consumer commits once more when it gives up its partitions.
-  const to = leftAt - TOLERANCE_MILLIS / 1000;
-  const from = Math.min(to, leftAt - ((intervalMillis ?? 0) - AUTO_COMMIT_MILLIS - TOLERANCE_MILLIS) / 1000);
-  return !own.some(({ committed }) => (committed.at(to) ?? 0) > (committed.at(from) ?? committed.first?.value ?? 0));
 }
 
 /** Whether the group had committed all records when a member left. */

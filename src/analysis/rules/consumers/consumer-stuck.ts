@@ -1,11 +1,11 @@
 import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
+import { elapsed, inOrder, isAfter, type Span, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
-import type { CommittedOffset } from '../../entities/offsets.ts';
+import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Harm } from '../../findings/harm.ts';
@@ -13,7 +13,7 @@ import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { offsetsInPartitions, type PartitionOffset } from '../../findings/wording/partition-offsets.ts';
 import { type CommitBlock, commitBlocksOf } from '../../inference/consumers/commit-blocks.ts';
-import { lengthOf } from '../../inference/consumers/commit-rhythm.ts';
+import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS, readerKey } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, positionsOfReader } from '../../inference/consumers/readers.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -25,6 +25,8 @@ import { aboutConsumers, countedPartitions, fullNames, shortName } from './share
 /** Rebalances and ordinary retries read the same offset fewer times than this, or for a shorter time. */
 const MIN_READS = 5;
 const MIN_MILLIS = 5000;
+/** Fewer restarts at the same offset are enough if the group's other partitions advance meanwhile. */
+const MIN_STARTS = 3;
 /** Retries that get past the record within this time are harmless. */
 const RETRY_MILLIS = 30_000;
 
@@ -54,9 +56,7 @@ export const consumerStuck: Rule = {
   },
   causedBy: ['group-unsettled'],
   *find(cluster) {
-    const all = [...seekingBack(cluster), ...restarting(cluster)].filter(
-      ({ count, first, last }) => count >= MIN_READS && elapsed(first, last) >= MIN_MILLIS,
-    );
+    const all = [...seekingBack(cluster), ...restarting(cluster)].filter(({ first, last }) => elapsed(first, last) >= MIN_MILLIS);
     const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.origin.client.serial, position.topic, isOver];
     for (const same of grouped(all, keyOf)) yield describe(cluster, same);
     const reread = new Set(all.flatMap(({ group, position, isOver }) => (isOver ? [] : placeKey(group, position.partition))));
@@ -127,20 +127,29 @@ function isRebalancing(cluster: Cluster, group: Group | null, reads: number): bo
 function* restarting(cluster: Cluster): Generator<Stuck> {
   const served = positionsOf(cluster).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
   const repeated = [...indexed(served, ({ topic }) => topic).values()]
-    .flatMap((same) => (same.length < MIN_READS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
-    .filter(({ length }) => length >= MIN_READS);
+    .flatMap((same) => (same.length < MIN_STARTS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
+    .filter(({ length }) => length >= MIN_STARTS);
   const lagOf = (position: FetchPosition) => committedAt(lagsOfReader(cluster, position), position.firstOffset, position.origin.last);
   for (const [lag, same] of repeated.flatMap((alike) => [...indexed(alike, lagOf)])) {
     if (lag === undefined) continue;
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
     const span = spanOf(same.map(({ origin }) => origin.last));
+    if (same.length < (hasOthersAdvanced(cluster, lag, span) ? MIN_STARTS : MIN_READS)) continue;
     // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
       lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
     if (position.deliveredTo - nextRecord(lag.log?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
     yield { offset, count: same.length, ...span, position, group: lag.group, isRestart: true, isOver: lag.committed.value !== offset };
   }
+}
+
+/** Whether a group is still at one offset, although it advanced in another partition of the topic between the starts. */
+function hasOthersAdvanced(cluster: Cluster, lag: CommittedOffset, { first, last }: Span): boolean {
+  const [from, to] = [secondsOf(first), secondsOf(last)];
+  if (movedAt(lag) > from) return false;
+  const siblings = (offsetsByGroup(cluster).get(lag.group) ?? []).filter(({ topic }) => topic === lag.topic);
+  return siblings.some(({ committed }) => (committed.at(to) ?? 0) > (committed.at(from) ?? Number.POSITIVE_INFINITY));
 }
 
 function harmOf({ first, last, isOver }: Stuck): Harm | null {

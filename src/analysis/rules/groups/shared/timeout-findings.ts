@@ -1,5 +1,5 @@
-import { indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
-import { type Message, message } from '../../../../contract/message.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { type Message, message, plain } from '../../../../contract/message.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../../origin/instants.ts';
 import type { Client, Origin } from '../../../../origin/origin.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
@@ -11,7 +11,7 @@ import { positionsByClient } from '../../../entities/positions.ts';
 import type { Finding, Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
-import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
+import { type PollTimeout, pollIntervalBehind, type Wait } from '../../../inference/groups/poll-timeouts.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { groupFields, rebalanced } from './group-findings.ts';
@@ -20,6 +20,18 @@ import { groupFields, rebalanced } from './group-findings.ts';
 
 /** What a consumer gets for requests that it sends under a membership that has ended. */
 const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
+
+const SESSION_ACTION =
+  'Find out why the heartbeats stopped: a slow handler in a library that sends none meanwhile, such as KafkaJS, a blocked event loop, ' +
+  'a garbage collection pause or the network. Send heartbeats from a slow handler, or raise the session timeout.';
+const POLL_ACTION =
+  'Process the records of one poll sooner: lower max.poll.records, or speed up the handler. Otherwise raise max.poll.interval.ms.';
+
+const waitStarts: Record<Wait['since'], string> = {
+  fetch: 'its last Fetch that returned records',
+  commit: 'its last commit that advanced an offset',
+  assignment: 'it got its partitions',
+};
 
 /** The rebalances of consumers that kept rejoining. */
 export interface LoopRebalances {
@@ -44,10 +56,8 @@ export function describeRemovals(
 
   const silence = message`${removals.length > 1 ? 'up to ' : ''}${say.duration(millis)}`;
   const limit = timeout && say.duration(timeout.millis);
-  const sessions = message`${removals.length === 1 ? 'a session' : say.counted(removals.length, 'session')} of ${say.group(group)}`;
-  const title = limit
-    ? message`session timeout (${limit}) expired${removals.length > 1 ? message` ${say.times(removals.length)}` : ''} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`
-    : message`the coordinator ended ${sessions} after ${say.duration(millis)} without a heartbeat`;
+  const pollMillis = removals.map((each) => pollIntervalBehind(cluster, each)).find((each) => each !== null);
+  const title = titleOfRemovals(group, removals.length, longest, pollMillis);
   const blockedMillis = sumOf(removals, (each) => (each.member.assignment?.partitions === 0 ? 0 : each.millis));
   return {
     title,
@@ -61,16 +71,26 @@ export function describeRemovals(
         : message`the consumer then joined as a new member`,
       member.end?.origin === member.origin &&
         message`the request before that silence got this error too, so the member had been removed before it`,
+      pollMillis !== undefined &&
+        message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, which is its max.poll.interval.ms`,
       ...text,
     ],
-    probableCause: !limit && message`that exceeded the session timeout`,
-    action:
-      'Find out why the heartbeats stopped: a slow handler in a library that sends none meanwhile, such as KafkaJS, a blocked event loop, ' +
-      'a garbage collection pause or the network. Send heartbeats from a slow handler, or raise the session timeout. ' +
-      'Static members, and librdkafka with group.protocol=consumer, also stop their heartbeats when they exceed max.poll.interval.ms.',
+    probableCause:
+      pollMillis !== undefined ? message`the application did not poll in time` : !limit && message`that exceeded the session timeout`,
+    action: pollMillis === undefined ? SESSION_ACTION : POLL_ACTION,
     ...fields,
     harm: blockedMillis > 0 ? { kind: 'blocked', clients: clients.length, millis: blockedMillis / clients.length, effect: title } : null,
   };
+}
+
+function titleOfRemovals(group: Group, count: number, { millis, timeout }: Removal, pollMillis: number | undefined): Message {
+  const often = count > 1 ? message` ${say.times(count)}` : '';
+  if (pollMillis !== undefined)
+    return message`heartbeats in ${say.group(group)} stopped at max.poll.interval.ms (${say.duration(pollMillis)}), and the session expired${often}`;
+  if (timeout !== null)
+    return message`session timeout (${say.duration(timeout.millis)}) expired${often} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`;
+  const sessions = count === 1 ? 'a session' : say.counted(count, 'session');
+  return message`the coordinator ended ${sessions} of ${say.group(group)} after ${say.duration(millis)} without a heartbeat`;
 }
 
 /** A single timeout that is only probable is a notice. */
@@ -108,8 +128,7 @@ export function describePollTimeouts(
       ...text,
     ],
     probableCause: !isCertain && message`the application exceeded max.poll.interval.ms`,
-    action:
-      'Process the records of one poll sooner: lower max.poll.records, or speed up the handler. Otherwise raise max.poll.interval.ms.',
+    action: POLL_ACTION,
     ...fields,
     proof: timeouts[0].origin.first,
     harm:
@@ -122,14 +141,14 @@ export function describePollTimeouts(
 /** `it left 15.1 s after its last Fetch that returned records` */
 function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const waits = timeouts.flatMap(({ wait }) => wait ?? []);
-  const afterFetch = waits.filter(({ since }) => since === 'fetch');
-  const shown = afterFetch.length > 0 ? afterFetch : waits;
-  if (shown.length === 0) return null;
+  // The kind of wait that most of the timeouts have.
+  const [shown] = grouped(waits, ({ since }) => since).sort((one, other) => other.length - one.length);
+  if (shown === undefined) return null;
   const shortest = shown.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
   const longest = maxOf(shown, ({ millis }) => millis);
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
   const often = shown.length < timeouts.length ? message`${say.times(shown.length)} ` : timeouts.length > 1 ? 'each time ' : '';
-  return message`${often}the consumer left ${time} after ${afterFetch.length > 0 ? 'its last Fetch that returned records' : 'it got its partitions'}`;
+  return message`${often}the consumer left ${time} after ${plain(waitStarts[shown[0].since])}`;
 }
 
 const failuresByGroup = derived((cluster) => indexed(failuresOf(cluster), ({ group }) => group));
