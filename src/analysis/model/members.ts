@@ -6,6 +6,8 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 const SESSION_TIMEOUT_MILLIS = 45_000;
 /** The default of `max.poll.interval.ms`. */
 export const POLL_INTERVAL_MILLIS = 300_000;
+/** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
+export const HEARTBEATS_PER_SESSION = 3;
 const NO_STATUSES: readonly Status[] = [];
 
 /** What the coordinator of a Streams group reports in place of an error (KIP-1071). */

@@ -6,7 +6,7 @@ import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import type { Member } from '../../model/members.ts';
+import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
 import { ownerOf } from './consumers.ts';
@@ -28,8 +28,6 @@ import { ownerOf } from './consumers.ts';
 
 /** Consumers commit at this interval by default (`auto.commit.interval.ms`), so an offset of this age still counts as current. */
 const FRESH_SECONDS = 5;
-/** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
-const HEARTBEATS_PER_SESSION = 3;
 /** A working coordinator delays its responses to these until all members have joined. */
 const rebalanceApis = new Set(apiKeysOf('JoinGroup', 'SyncGroup'));
 

@@ -7,7 +7,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { Membership } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Member } from '../../model/members.ts';
+import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import { secondsOf } from '../../model/series.ts';
 import { AUTO_COMMIT_MILLIS } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
@@ -26,8 +26,6 @@ import { successorOf, timeoutSourceOf } from './timeouts.ts';
 const POLL_KEY = 'max.poll.interval.ms';
 /** A poll may come a little before or after a Fetch response, and librdkafka checks the interval only twice a second. */
 const TOLERANCE_MILLIS = 750;
-/** Kafka's documentation recommends a heartbeat interval of at most a third of the session timeout. */
-const HEARTBEATS_PER_SESSION = 3;
 /** A consumer that is being closed disconnects within this time after it left. */
 const SHUTDOWN_MILLIS = 2000;
 
