@@ -21,17 +21,23 @@ import { attemptsSentence, beginningOf, brokerHostSentence } from '../findings/w
 import { hintOf } from '../findings/wording/hints.ts';
 import { outcomeSentence } from '../findings/wording/recoveries.ts';
 import { resourcesOf } from '../findings/wording/resources.ts';
-import { outageAt, outageConnections } from '../inference/brokers/outages.ts';
+import { mayHost, outageAt, outageConnections } from '../inference/brokers/outages.ts';
 import { failedConnections } from '../inference/connections/failed-attempts.ts';
 import { outageBehindFailure, reportedErrors, routineFailures } from '../inference/requests/triage.ts';
+import type { Cluster } from '../model/cluster.ts';
 import { THROTTLED } from '../model/errors.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { Found } from './findings.ts';
 
 /** A broker gives these to the clients of a partition whose leader has changed. */
 const leaderErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'LEADER_NOT_AVAILABLE');
+/** A coordinator moves with the leader of its partition of these topics. */
+const coordinatorTopics = new Set(['__consumer_offsets', '__transaction_state']);
+const coordinatorErrors = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_LOAD_IN_PROGRESS');
 /** If more client ids than this got the same error, they share an entry. */
 const MAX_SEPARATE_CLIENTS = 2;
+/** Of more clients or resources than this, an entry names only the first. */
+const MAX_NAMED = 4;
 
 /** Errors with one API and code, or connection attempts with one destination and outcome. */
 export interface OtherFailure extends Span {
@@ -50,7 +56,7 @@ export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailu
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
   const { cluster, filteredCounts } = scope;
   const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
-  const coverages = [errorCoverage(found), leaderChangeCoverage(found)];
+  const coverages = [errorCoverage(found), leaderChangeCoverage(cluster, found)];
   const others = failurePartsOf(cluster, filteredCounts.requests.errors).filter(
     ({ episode, code, topic }) =>
       code !== THROTTLED &&
@@ -90,15 +96,22 @@ function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
   };
 }
 
-/** Returns a test of whether an error only told a client of a change of leader that a finding reports. */
-export function leaderChangeCoverage(found: readonly Found[]): (failure: Failure) => boolean {
+/** Returns a test of whether an error only told a client of a new leader or coordinator, after an event that a finding reports. */
+export function leaderChangeCoverage(cluster: Cluster, found: readonly Found[]): (failure: Failure) => boolean {
   const changes = found.flatMap(({ linked: { rule, finding } }) =>
     rule.code === 'leader-changed' ? (finding.about.topics ?? []).map(({ likely }) => ({ topic: likely, finding })) : [],
   );
   const byTopic = indexed(changes, ({ topic }) => topic);
+  const ofCoordinators = changes.filter(({ topic }) => coordinatorTopics.has(topic.name));
   return (failure) => {
-    const { code, topic } = failure;
-    return leaderErrors.has(code) && topic !== null && (byTopic.get(topic.likely) ?? []).some(({ finding }) => isDuring(finding, failure));
+    const { code, topic, broker, origin, first } = failure;
+    if (coordinatorErrors.has(code))
+      return ofCoordinators.some((each) => each.topic.clusterId === broker.clusterId && isDuring(each.finding, failure));
+    if (!leaderErrors.has(code) || topic === null) return false;
+    return (
+      (byTopic.get(topic.likely) ?? []).some(({ finding }) => isDuring(finding, failure)) ||
+      outageAt(cluster, origin.server, first, (outage) => mayHost(outage, topic)) !== undefined
+    );
   };
 }
 
@@ -108,9 +121,16 @@ function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
 
 function errorSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
   const [{ origin, code }] = alike;
-  const { count, listed } = resourcesOf(alike.flatMap((each) => [resourceOfFailure(each), each.group]).filter((each) => each !== null));
-  const clients = say.clients(unique(alike, (each) => each.origin.client));
-  const request = message`${say.api(origin.apiKey)} from ${clients}${count > 0 ? message` for ${listed}` : ''}`;
+  const resources = resourcesOf(alike.flatMap((each) => resourceOfFailure(each) ?? []));
+  const groups = resourcesOf(alike.flatMap(({ topic, group }) => (topic && group) ?? []));
+  const clients = unique(alike, (each) => each.origin.client);
+  const namesOf = ({ count, brief, listed }: typeof resources) => (count > MAX_NAMED ? brief : listed);
+  const request = say.joined(
+    ' ',
+    message`${say.api(origin.apiKey)} from ${clients.length > MAX_NAMED ? say.clientsInBrief(clients) : say.clients(clients)}`,
+    resources.count > 0 && message`for ${namesOf(resources)}`,
+    groups.count > 0 && message`in ${namesOf(groups)}`,
+  );
   return message`${request} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(cluster, alike))}`;
 }
 

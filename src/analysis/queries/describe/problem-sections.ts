@@ -89,7 +89,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects): Section {
   const own = (subjects.brokers.length > 0 ? facts.failuresByServer : facts.failures).filter(({ topic, group, broker, origin }) =>
     isConcerned({ topics: [topic], groups: [group], brokers: [broker], clients: [origin.client] }),
   );
-  const isOfLeaderChange = leaderChangeCoverage(findingsAbout(facts, subjects));
+  const isOfLeaderChange = leaderChangeCoverage(facts.cluster, findingsAbout(facts, subjects));
   const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.cluster).has(episode);
   const isShown = (part: FailurePart) => reported.has(part.episode) || !(isRoutine(part) || isOfLeaderChange(part.episode));
   const kinds = grouped(own.filter(isShown), ({ code, origin, details: { login, message: text } }) => [
