@@ -413,7 +413,7 @@ test.serial('"no response" counts what summary counts, and says which requests n
     tableOf(text, 'Requests').map((row) => row['no response']),
     ['1', '1'],
   );
-  t.regex(textOf(text, 'Requests'), /includes 1 request with acks=0 and 1 request that was still waiting when the capture ended/);
+  t.regex(textOf(text, 'Requests'), /includes 1 request with acks=0 and 1 request still waiting when the capture ended/);
 });
 
 test.serial('summary --rows notKafka prints TLS connections as a table too', async (t) => {

@@ -44,7 +44,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
   const [unacknowledged, pending] = [sumOf(usages, (each) => each.unacknowledged), sumOf(usages, (each) => each.pending)];
   const expected = [
     unacknowledged > 0 && message`${say.counted(unacknowledged, 'request')} with acks=0`,
-    pending > 0 && message`${say.counted(pending, 'request')} that ${pending > 1 ? 'were' : 'was'} still waiting when the capture ended`,
+    pending > 0 && message`${say.counted(pending, 'request')} still waiting when the capture ended`,
   ].filter((part) => part !== false);
   return table(
     facts,
