@@ -190,17 +190,22 @@ const readsOnly = (clientId: string, partition: number) =>
     everySecond(10, (n) => fetch(n + 1, { [`orders-${partition}`]: {} }, { [`orders-${partition}`]: { highWatermark: 0 } })),
   );
 const onOtherHost = { ...connectionOnPort('writer', 8, writes(1, 0)), client: '10.7.7.7:40000' };
+const toOtherBroker = { ...connectionOnPort('broker-1', 6, leaders(1, 1, 2)), client: '10.0.0.1:40000', server: '10.0.0.2:9092' };
 
 const readers: Record<string, [connections: ScriptedConnection[], isPartial: boolean]> = {
   'the same broker leads the other partition': [[exporter(leaders(0, 1, 1)), onOtherHost], true],
   "the capture is of the reader's host": [[exporter(leaders(0, 1, 2))], true],
   "the capture lacks the other partition's leader": [[exporter(leaders(0, 1, 2)), onOtherHost], false],
+  "only this broker's own requests to the other leader are captured": [[exporter(leaders(0, 1, 2)), onOtherHost, toOtherBroker], false],
   'another reader takes the other partition': [[exporter(leaders(0, 1, 1)), readsOnly('second', 1)], false],
 };
 
 for (const [title, [connections, isPartial]] of Object.entries(readers)) {
   test.serial(`a reader of one of two partitions is ${isPartial ? '' : 'not '}pointed out if ${title}`, async (t) => {
     const shown = textOf(await page(t, ['--topic', 'orders'], readsOnly('first', 0), ...connections), 'Readers');
-    t.is(shown.includes('Client "first" fetches partition 0 of topic "orders", which has 2 partitions, but not partition 1.'), isPartial);
+    t.is(
+      shown.includes('Client "first" on 10.0.0.9 fetches partition 0 of topic "orders", which has 2 partitions, but not partition 1.'),
+      isPartial,
+    );
   });
 }

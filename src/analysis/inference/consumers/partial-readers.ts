@@ -49,10 +49,13 @@ function omittedPartitions(cluster: Cluster, { topic, origin, first }: Flow, fet
   if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
   const fetchers = indexed(fetchersByClient(cluster).get(origin.client) ?? [], ({ latest }) => brokerAt(cluster, latest.origin.server));
 
+  // A capture at one broker has requests to the other brokers too, but only those of its followers.
+  const isCapturedAtClient = wouldShowAllBrokers(cluster) && !isCapturedAtServer(cluster, origin.server);
+
   // Within a fetch session, messages name only the partitions that have changed (KIP-227).
   const wouldShowFetch = ({ log }: Partition, leader: Broker) => {
     const toLeader = fetchers.get(leader) ?? [];
-    if (toLeader.length === 0) return wouldShowAllBrokers(cluster) || leader.servers.some((server) => isCapturedAtServer(cluster, server));
+    if (toLeader.length === 0) return isCapturedAtClient || leader.servers.some((server) => isCapturedAtServer(cluster, server));
     const hasGrown =
       (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0);
     return toLeader.every(

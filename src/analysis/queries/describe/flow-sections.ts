@@ -245,7 +245,7 @@ function partialReaderSentence({ cluster, scope }: PageFacts, { origin: { client
   if (reader === undefined) return undefined;
   const indexes = (all: readonly Partition[]) =>
     message`${say.plural(all.length, 'partition')} ${numberRanges(all.map(({ index }) => index))}`;
-  const reads = message`${say.client(client)} fetches ${indexes(reader.fetched)} of ${say.topic(topic)}`;
+  const reads = message`${say.clientOnHost(client)} fetches ${indexes(reader.fetched)} of ${say.topic(topic)}`;
   return message`${reads}, which has ${say.counted(topic.partitionCount ?? 0, 'partition')}, but not ${indexes(reader.omitted)}`;
 }
 
