@@ -228,9 +228,10 @@ test('a small topic in trouble is drawn before large ones', async (t) => {
   t.is(report.charts[0]?.omitted, 3);
 });
 
-test('the findings are those of summary, each with its exchange', async (t) => {
+test('the findings are those of summary with plaintext passwords last, each with its exchange', async (t) => {
   const { report } = await pageOf(RECORDED);
-  const rows = (await summary(RECORDED)).filter((row) => row.type === 'finding');
+  const found = (await summary(RECORDED)).filter((row) => row.type === 'finding');
+  const rows = [...found.filter(({ code }) => code !== 'secrets-readable'), ...found.filter(({ code }) => code === 'secrets-readable')];
   t.deepEqual(
     report.findings.map(({ id, text }) => [id, unlinked(text)]),
     rows.map(({ id, text }) => [id, text]),
@@ -415,4 +416,13 @@ test('a report lists the failures that no finding covers, in place of its verdic
   const text = visibleText((await pageOf('test/data/findings/rewind-while-a-member-runs.pcap.gz')).html);
   t.regex(text, /Failures that no finding covers.*ops-script.*UNKNOWN_MEMBER_ID/s);
   t.notRegex(text, /No fault check/);
+});
+
+test('equal findings about three brokers are one, which links to all three, and plaintext passwords follow it', async (t) => {
+  const { report } = await pageOf('test/data/findings/plain-client-on-a-sasl-listener.pcap.gz');
+  t.deepEqual(
+    report.findings.map(({ code }) => code),
+    ['login-wanted', 'secrets-readable'],
+  );
+  t.is(report.findings[0]?.subjects.filter((subject) => subject.startsWith('broker ')).length, 3);
 });
