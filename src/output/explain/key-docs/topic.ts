@@ -12,7 +12,7 @@ export const topicKeyDocs: KeyDocsTable = {
   'retention.ms': {
     text:
       'How long records are kept: a whole segment is deleted once its newest record is this old. It applies if cleanup.policy ' +
-      'includes "delete". -1 is no time limit, and retention.bytes can delete records sooner.',
+      'includes "delete"; -1 is no time limit, but retention.bytes still applies.',
     dependsOn: ['cleanup.policy', 'segment.ms', 'segment.bytes', 'message.timestamp.type', 'broker:log.retention.check.interval.ms'],
   },
   'retention.bytes': {
