@@ -34,6 +34,12 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
     /does not show the value of max\.poll\.interval\.ms/,
   ],
   ['poll-kip848.coordinator', /"translating".*poll.*\(10 s\)/, /\b3 times/, /\b13 s after/],
+  [
+    'poll-static-librdkafka.coordinator',
+    /"signing".*max\.poll\.interval\.ms \(10 s\)/,
+    /session timeout is 6 s/,
+    /offset 27 in partitions 0 and 1/,
+  ],
   ['record-librdkafka.client', /"billing" is stuck at offset 32 in partition 1\b/, /fails on (a|the) record/],
   ['record-kafka-python.coordinator', /"mailing" is stuck at offset 17 in partition 0 of topic "newsletters"/, /fails on (a|the) record/],
   ['record-kip848.client', /"routing" is stuck at offset 30 in partition 2\b/, /fails on (a|the) record/],
@@ -61,6 +67,17 @@ for (const [name] of faults.filter(([name]) => name.startsWith('record-'))) {
     t.regex((await runCli(['show', record, '--show-records', pathOf(name)])).stdout, /<item\/>/);
   });
 }
+
+test('a consumer that exits at one record is stuck there, although its other partitions advance', async (t) => {
+  const findings = await findingsIn(pathOf('record-exit-librdkafka.client'));
+  t.is(findings.filter(({ severity }) => severity === 'problem').length, 1);
+  t.regex(findings.find(({ code }) => code === 'consumer-stuck')?.title ?? '', /offset 30 in partition 0 of topic "transfers"/);
+});
+
+test('a single poll timeout is reported, also if the consumer fetches and commits in the background', async (t) => {
+  const [first] = await findingsIn(pathOf('poll-once-librdkafka.coordinator'));
+  t.regex(first?.title ?? '', /"resizing".*poll.*\(10 s\)/);
+});
 
 test('a commit that stays put is no problem if the capture lacks the fetches of its partition', async (t) => {
   t.deepEqual(await problemsIn(pathOf('record-kip848.coordinator')), []);
