@@ -53,12 +53,11 @@ export function suggestion(finding: Finding, scope: Scope): Command | null {
     }
     case 'record': {
       const { partition, offset } = evidence;
+      const fetches = suggestion({ ...finding, evidence: { ...evidence, view: 'lines', apis: [FETCH] } }, scope);
+      // `show` can't keep options that select exchanges, such as --client.
+      if (filters.some(([option]) => option !== '--local')) return fetches;
       const words = ['show', `record:${partition.topic.name}-${partition.index}@${offset}`, '--show-records'];
-      return {
-        words,
-        options: [],
-        whenRedacted: suggestion({ ...finding, evidence: { ...evidence, view: 'lines', apis: [FETCH] } }, scope),
-      };
+      return { words, options: [], whenRedacted: fetches };
     }
     case 'trace':
       return commandOf(['trace'], own, [...filters, ...timeOf(finding, evidence, scope)]);

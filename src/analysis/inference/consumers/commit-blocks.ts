@@ -1,9 +1,8 @@
-import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
-import { membersOf } from '../../entities/memberships.ts';
+import { indexed, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
@@ -30,6 +29,9 @@ import { positionsOfGroup } from './readers.ts';
 //   rare commits      the next commit advances all partitions
 //   backlog           the consumer is still working through the older records of another partition
 //   back pressure     the consumer pauses before it fetches more, or has resumed by the end of the capture
+
+/** Single records don't explain a consumer that holds back more partitions than this. The limit also keeps the search linear. */
+const MAX_BLOCKED_PARTITIONS = 32;
 
 /** A committed offset that still did not advance when the capture ended. The span is from fetching the records to the latest commit. */
 export interface CommitBlock extends Span {
@@ -65,11 +67,9 @@ function* blocksOfConsumer(cluster: Cluster, own: NonEmpty<CommittedOffset>): Ge
   const moved = own.filter(({ committed }) => (committed.value ?? 0) > (committed.first?.value ?? 0));
   if (moved.length === 0) return;
   const lastCommitAt = maxOf(own, ({ committer }) => secondsAt(committer?.last));
-  for (const committedOffset of own.filter((lag) => hasRecordsWaiting(cluster, lag))) {
-    const offset = firstUncommittedOffset(committedOffset);
-    const beyond = positionsOfGroup(cluster, committedOffset).filter(({ furthest }) => furthest - offset >= MIN_RECORDS);
-    if (beyond.length === 0) continue;
-    const position = beyond.reduce((one, other) => (other.furthest >= one.furthest ? other : one));
+  const fetched = own.flatMap((lag) => (hasRecordsWaiting(cluster, lag) && fetchedBeyond(cluster, lag)) || []);
+  if (fetched.length > MAX_BLOCKED_PARTITIONS) return;
+  for (const { committedOffset, offset, position } of fetched) {
     const owner = ownerOf(cluster, committedOffset);
     const writtenAt = committedOffset.log?.highWatermark.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? 0;
     const waitingSince = Math.max(movedAt(committedOffset), writtenAt);
@@ -92,11 +92,26 @@ function* blocksOfConsumer(cluster: Cluster, own: NonEmpty<CommittedOffset>): Ge
   }
 }
 
+/** Null unless several records beyond the committed offset were fetched. */
+function fetchedBeyond(
+  cluster: Cluster,
+  committedOffset: CommittedOffset,
+): Pick<CommitBlock, 'committedOffset' | 'offset' | 'position'> | null {
+  const offset = firstUncommittedOffset(committedOffset);
+  const beyond = positionsOfGroup(cluster, committedOffset).filter(({ furthest }) => furthest - offset >= MIN_RECORDS);
+  if (beyond.length === 0) return null;
+  return { committedOffset, offset, position: beyond.reduce((one, other) => (other.furthest >= one.furthest ? other : one)) };
+}
+
+const lastRequests = derived((cluster) => {
+  const times = ({ members }: Membership) => members.map(({ latest }) => secondsOf(latest.last)).sort((one, other) => one - other);
+  return new Map(Array.from(memberships(cluster), ([group, membership]) => [group, times(membership)]));
+});
+
 /** When the last member that was gone before `owner` joined sent its last request; 0 if there is none. */
 function predecessorEnd(cluster: Cluster, { group }: CommittedOffset, owner: Member | null): number {
   if (!owner?.isNew) return 0;
-  const earlier = membersOf(cluster, group).filter(({ latest }) => isAfter(owner.origin.first, latest.last));
-  return maxOf(earlier, ({ latest }) => secondsOf(latest.last));
+  return lastWhere(lastRequests(cluster).get(group) ?? [], (time) => time < secondsOf(owner.origin.first)) ?? 0;
 }
 
 /** When the consumer had committed all records that a partition had at `time`; infinite if it never had. */

@@ -51,9 +51,10 @@ export interface Wait {
 export function pollTimeoutsOf(cluster: Cluster, { group, members }: Membership): PollTimeout[] {
   const lags = offsetsByGroup(cluster).get(group) ?? [];
   const candidates = members.flatMap((member) => pollTimeoutOf(cluster, member, lags) ?? []);
-  // The log end offset is out of date while a consumer doesn't fetch, so one timeout with records waiting is enough for a client.
-  const busy = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain || !isIdle(lags, origin) ? origin.client : [])));
-  return candidates.filter(({ origin }) => busy.has(origin.client));
+  // The log end offset is out of date while a consumer doesn't fetch, so it is enough that records were waiting at the first or last leave.
+  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(lags, each.origin))) return candidates;
+  const certain = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain ? origin.client : [])));
+  return candidates.filter(({ origin }) => certain.has(origin.client));
 }
 
 function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly CommittedOffset[]): PollTimeout | null {

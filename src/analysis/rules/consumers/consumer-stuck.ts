@@ -5,7 +5,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Harm } from '../../findings/harm.ts';
@@ -16,7 +16,7 @@ import { type CommitBlock, commitBlocksOf } from '../../inference/consumers/comm
 import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS, readerKey } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, positionsOfReader } from '../../inference/consumers/readers.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Reread } from '../../model/fetch-position.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
@@ -135,7 +135,7 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
     const span = spanOf(same.map(({ origin }) => origin.last));
-    if (same.length < (hasOthersAdvanced(cluster, lag, span) ? MIN_STARTS : MIN_READS)) continue;
+    if (same.length < MIN_STARTS || (same.length < MIN_READS && !hasOthersAdvanced(cluster, lag, span))) continue;
     // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
       lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
@@ -144,12 +144,17 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
   }
 }
 
-/** Whether a group is still at one offset, although it advanced in another partition of the topic between the starts. */
+const movedOffsets = derived((cluster) => {
+  const moved = committedOffsetsOf(cluster).filter(({ committed }) => committed.first?.value !== committed.value);
+  return indexed(moved, ({ group }) => group);
+});
+
+/** Whether a group is still at one offset, although it advanced in another partition between the starts. */
 function hasOthersAdvanced(cluster: Cluster, lag: CommittedOffset, { first, last }: Span): boolean {
   const [from, to] = [secondsOf(first), secondsOf(last)];
   if (movedAt(lag) > from) return false;
-  const siblings = (offsetsByGroup(cluster).get(lag.group) ?? []).filter(({ topic }) => topic === lag.topic);
-  return siblings.some(({ committed }) => (committed.at(to) ?? 0) > (committed.at(from) ?? Number.POSITIVE_INFINITY));
+  const moved = movedOffsets(cluster).get(lag.group) ?? [];
+  return moved.some(({ committed }) => (committed.at(to) ?? 0) > (committed.at(from) ?? Number.POSITIVE_INFINITY));
 }
 
 function harmOf({ first, last, isOver }: Stuck): Harm | null {
