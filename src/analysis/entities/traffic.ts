@@ -56,7 +56,7 @@ export function joinFlows<Item extends WithoutNames<Flow>>(one: Item, other: Ite
     records: one.records + other.records,
     bytes: one.bytes + other.bytes,
     batches: one.batches + other.batches,
-    largestAcceptedBytes: Math.max(one.largestAcceptedBytes, other.largestAcceptedBytes),
+    largestAccepted: ((one.largestAccepted?.bytes ?? 0) < (other.largestAccepted?.bytes ?? 0) ? other : one).largestAccepted,
     recordsRefused: one.recordsRefused + other.recordsRefused,
     recordsDeduplicated: one.recordsDeduplicated + other.recordsDeduplicated,
     recordsAborted: plus(one.recordsAborted, other.recordsAborted),

@@ -44,8 +44,8 @@ export interface Flow {
   records: number;
   bytes: number;
   batches: number;
-  /** For a producer, the size of the largest batch that a broker accepted; 0 if there is none. */
-  largestAcceptedBytes: number;
+  /** For a producer, the first of the largest batches that a broker accepted. */
+  largestAccepted: { readonly bytes: number; readonly at: PacketPosition } | null;
   recordsRefused: number;
   /** For a producer, the records that the broker acknowledged without writing them, because their sequence number was a duplicate. */
   recordsDeduplicated: number;
@@ -195,7 +195,8 @@ export class Traffic extends Store {
     const outcome = outcomeOf(errorCode);
     if (errorCode === 0) {
       noteLogStart(log, origin, event.logStartOffset);
-      if (batches.count === 1 && batches.bytes > flow.largestAcceptedBytes) flow.largestAcceptedBytes = batches.bytes;
+      if (batches.count === 1 && batches.bytes > (flow.largestAccepted?.bytes ?? 0))
+        flow.largestAccepted = { bytes: batches.bytes, at: origin.first };
       // The response to an idempotent retry has the batch's own timestamp, whatever the type (`UnifiedLog.append`).
       const mayBeRetry = batches.producerId >= 0 && (appendTime === batches.maxTimestamp || batches.maxTimestamp < 0);
       if (appendTime === -1) log.timestampType = 'CreateTime';
@@ -385,7 +386,7 @@ function newFlow(origin: Origin, role: Role, nameOrId: string, resolution: Resol
     records: 0,
     bytes: 0,
     batches: 0,
-    largestAcceptedBytes: 0,
+    largestAccepted: null,
     recordsRefused: 0,
     recordsDeduplicated: 0,
     recordsAborted: null,

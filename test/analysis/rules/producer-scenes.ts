@@ -84,7 +84,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'a batch that was split twice and accepted is no loss',
     trigger: [on(1, tooLarge, part(1, 0, 4, MESSAGE_TOO_LARGE), part(2, 0, 2), part(3, 2, 2), part(4, 4, 4))],
     script:
-      'notice: Client "writer" had to split 2 batches after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 2 batches for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 129 bytes, although the largest accepted one had 129 bytes.',
+      'notice: Client "writer" had to split 2 batches after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 2 batches for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 129 bytes, but one of 129 bytes was accepted after the first refusal.',
     nearMiss: accepted,
   },
   {
@@ -92,7 +92,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'of a split batch, only the record that is too large by itself is lost',
     trigger: [on(1, tooLarge, part(1, 0, 7), part(2, 7, 1, MESSAGE_TOO_LARGE))],
     script:
-      'problem: Produce to topic "orders" failed twice with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed twice in 2 s with MESSAGE_TOO_LARGE. The cluster refused 1 record. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 78 bytes, although the largest accepted one had 180 bytes.',
+      'problem: Produce to topic "orders" failed twice with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed twice in 2 s with MESSAGE_TOO_LARGE. The cluster refused 1 record. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 78 bytes, but one of 180 bytes was accepted after the first refusal.',
     nearMiss: accepted,
   },
   {

@@ -1,5 +1,6 @@
-import { maxOf, unique } from '../../../base/collections.ts';
+import { unique } from '../../../base/collections.ts';
 import { type Message, message, messageText } from '../../../contract/message.ts';
+import { isAfter, spanOf } from '../../../origin/instants.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { sizeErrors } from '../../model/errors.ts';
 import * as say from '../say.ts';
@@ -13,11 +14,13 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const [smallest] = refusals.sort((one, other) => one.smallestBatchBytes - other.smallestBatchBytes);
   if (smallest === undefined) return null;
   const { topic, smallestBatchBytes: refused } = smallest;
-  const accepted = maxOf(topic?.flows ?? [], ({ largestAcceptedBytes }) => largestAcceptedBytes);
-  const readAlike = messageText(say.bytes(refused)) === messageText(say.bytes(accepted));
+  const [accepted] = (topic?.flows ?? []).flatMap((flow) => flow.largestAccepted ?? []).sort((one, other) => other.bytes - one.bytes);
+  const readAlike = accepted !== undefined && messageText(say.bytes(refused)) === messageText(say.bytes(accepted.bytes));
   const size = (bytes: number) => (readAlike ? say.counted(bytes, 'byte') : say.bytes(bytes));
   const where = topic && unique(refusals, (each) => each.topic).length > 1 ? message`for ${say.topic(topic)}, ` : '';
   const refusal = message`${where}the smallest refused batch had ${size(refused)}`;
-  if (accepted === 0) return refusal;
-  return message`${refusal}, ${accepted < refused ? 'and' : 'although'} the largest accepted one had ${size(accepted)}`;
+  if (accepted === undefined) return refusal;
+  if (accepted.bytes < refused) return message`${refusal}, and the largest accepted one had ${size(accepted.bytes)}`;
+  const when = isAfter(spanOf(refusals).first, accepted.at) ? 'before' : 'after';
+  return message`${refusal}, but one of ${size(accepted.bytes)} was accepted ${when} the first refusal`;
 }
