@@ -31,6 +31,7 @@ const cases: [recording: string, code: string, expected: RegExp][] = [
     'rebalance-slow',
     /^notice: Client "billing-1" closed its connection without leaving .*\nnotice: Client "search-1" closed/,
   ],
+  ['handler-outlasts-the-session', 'request-refused', /^notice: Heartbeat .* failed twice .*with UNKNOWN_MEMBER_ID/],
   ['members-paused', 'request-refused', /^notice: Heartbeat .* failed twice with UNKNOWN_MEMBER_ID/],
   // The group rebalanced after 21.2 s, and committed 2 s later.
   ['members-paused', 'consumer-stopped', /^notice: .* for 23.1 s\./],

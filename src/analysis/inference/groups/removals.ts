@@ -35,9 +35,13 @@ function silenceOf(cluster: Cluster, member: Member): (Span & Pick<Removal, 'ori
   return origin ? { first: latest.last, last: origin.first, origin } : null;
 }
 
-const refusedRequests = derived((cluster) => new Set(Array.from(cluster.groups.members(), (member) => removalOf(cluster, member)?.origin)));
+/** The first packet of each request that was refused because of a removal, or that ended its silence. */
+const refusedRequests = derived((cluster) => {
+  const removals = Array.from(cluster.groups.members(), (member) => removalOf(cluster, member) ?? []).flat();
+  return new Set(removals.flatMap(({ origin, last }) => [origin.first, last]));
+});
 
 /** Whether an error told a member that it had been removed after its session timeout. */
 export function isAfterSessionTimeout(cluster: Cluster, { group, origin, latest }: Failure): boolean {
-  return group !== null && (refusedRequests(cluster).has(origin) || refusedRequests(cluster).has(latest));
+  return group !== null && (refusedRequests(cluster).has(origin.first) || refusedRequests(cluster).has(latest.first));
 }
