@@ -151,7 +151,7 @@ EXCHANGE is one of:
       ['$0 show 17 capture.pcap', 'the exchange that kafka-dissect capture.pcap numbers 17'],
       ['$0 show 17 --api all capture.pcap', 'exchange 17 of the list that --api all prints'],
       ['$0 show 17 --key retention.ms capture.pcap', 'only one of its configs'],
-      ['$0 show record:orders-1@311 --show-records capture.pcap', 'the record at offset 311 in partition 1 of topic orders'],
+      ['$0 show "record:orders-1@311" --show-records capture.pcap', 'the record at offset 311 in partition 1 of topic orders'],
       ['$0 show packet:2010 -f tree capture.pcap > exchange.txt', 'as text, to share'],
     ],
     options: options.showOptions,
