@@ -1,4 +1,4 @@
-import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { grouped, groupedWithin, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
@@ -91,7 +91,9 @@ function detectGrowth(topicLag: TopicLag): Growth | null {
   if (rise === null || !exceedsJitter(rise, producedIn(topicLag.partitions, rise), trend)) return null;
   // A partition that becomes known only late would leave too little of the rise.
   const partitions = topicLag.partitions.filter(({ since }) => since <= (rise.from.time + rise.peak.time) / 2);
-  const lagAtTime = (time: number): Point => ({ time, value: sumOf(partitions, (partition) => partition.at(time)) });
+  // The rise often peaks and ends at its latest point.
+  const sums = new Map<number, Point>();
+  const lagAtTime = (time: number) => interned(sums, time, () => ({ time, value: sumOf(partitions, ({ at }) => at(time)) }));
   const exact = {
     from: lagAtTime(
       Math.max(
