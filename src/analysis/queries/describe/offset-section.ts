@@ -96,6 +96,7 @@ export function offsetSection(
         resumeSentence(
           facts,
           all.flatMap(({ readings }) => readings),
+          clients === null ? 'group' : 'client',
         ),
         markers > 0 &&
           message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes'} ${say.counted(markers, 'transaction marker')}, which no application receives`,

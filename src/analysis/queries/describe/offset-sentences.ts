@@ -39,8 +39,11 @@ export function unsubscribedSentences(facts: PageFacts, offsets: readonly Commit
   });
 }
 
-/** Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. */
-export function resumeSentence(facts: PageFacts, readings: readonly Reading[]): Message | undefined {
+/**
+ * Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. That concerns
+ * the group, so a client's page says it only if it explains why the client read nothing.
+ */
+export function resumeSentence(facts: PageFacts, readings: readonly Reading[], page: 'group' | 'client'): Message | undefined {
   const wasReset = ({ partition, began }: Reading) =>
     facts.positions.get(partition)?.some(({ origin, reset }) => origin.client === began?.origin.client && reset !== null);
   const resumed = readings.flatMap((each) => (each.began?.reason === 'committed' && !wasReset(each) ? { ...each.began, ...each } : []));
@@ -48,6 +51,7 @@ export function resumeSentence(facts: PageFacts, readings: readonly Reading[]): 
   const who = say.clientOrCount(resumed.map(({ origin }) => origin.client));
   const where = say.partitions(unique(resumed, ({ partition }) => partition));
   const isAtEnd = resumed.every(({ partition, offset }) => facts.logOf(partition)?.highWatermark.value === offset);
+  if (page === 'client' && !isAtEnd) return undefined;
   const atEnd = isAtEnd ? message`. These offsets equal the log ends, so there was nothing to read` : [];
   return message`${who} resumed from the committed offsets of ${where}, so ${say.configKey('auto.offset.reset')} did not apply${atEnd}`;
 }
