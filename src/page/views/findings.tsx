@@ -118,7 +118,7 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
   const command = commandOf(report, see);
   const time = isChosen && highlight.span ? axis.format(axis.covering(highlight.span)) : '';
   return (
-    <li class={severity} aria-current={isChosen}>
+    <li class={isSecurityRisk(finding) ? 'security' : severity} aria-current={isChosen}>
       <button
         type="button"
         class="text"
