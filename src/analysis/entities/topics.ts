@@ -41,7 +41,7 @@ export class Topic {
 
   /**
    * The topic itself or, if the capture has only its id, a guess at the same topic by name: a consumer that fetches one topic by id and
-   * commits or subscribes to one by name means the same topic. Use it to relate facts, and never print it.
+   * commits or subscribes to one by name means the same topic. Use it to relate facts, and print it only as an inference.
    */
   get likely(): Topic {
     return likelyTopics(this.#cluster).get(this) ?? this;

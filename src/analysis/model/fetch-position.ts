@@ -78,6 +78,8 @@ export class FetchPosition {
   /** The maximum of `deliveredTo`, and how many offsets between `deliveredFrom` and that maximum were delivered more than once. */
   furthest = -1;
   offsetsAgain = 0;
+  /** The first of those offsets that was delivered again; -1 if there is none. */
+  firstOffsetAgain = -1;
   /** The first Fetch, or the latest one that skipped offsets, as happens when the partition is reassigned back from another consumer. */
   since: PacketPosition;
   /** The number of responses whose records reached the high watermark. */
@@ -153,6 +155,7 @@ export class FetchPosition {
     else this.longestPauseMillis = Math.max(this.longestPauseMillis, elapsed(this.behind?.seen ?? last, last) | 0);
     if (this.deliveredFrom < 0) this.deliveredFrom = offset;
     this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.deliveredFrom));
+    if (this.firstOffsetAgain < 0 && this.offsetsAgain > 0) this.firstOffsetAgain = Math.max(offset, this.deliveredFrom);
     this.furthest = Math.max(this.furthest, batches.nextOffset);
     if (batches.nextOffset >= highWatermark) this.catchUps++;
     this.deliveredTo = batches.nextOffset;

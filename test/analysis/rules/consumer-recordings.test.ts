@@ -1,6 +1,8 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
+import type { FindingRow } from '../../../src/contract/rows.ts';
 import { runCli } from '../../helpers/run-cli.ts';
+import { pageOf, tableOf } from '../describe/page.ts';
 import { findingsIn } from './scene.ts';
 
 const FOLDER = 'test/data/consumers';
@@ -18,14 +20,26 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
   ],
   ['session-librdkafka.coordinator', /^Session timeout \(6 s\) expired in group "invoicing"/, /\b12\.[45] s/],
   ['session-kafka-python.client', /^Session timeout \(6 s\) expired in group "archiving"/, /\b11\.2 s/],
-  ['session-kip848.coordinator', /session.* group "scoring"/i, /\b15\.7 s/, /does not show the session timeout/],
+  [
+    'session-kip848.coordinator',
+    /session.* group "scoring"/i,
+    /\b15\.7 s/,
+    /does not show the session timeout/,
+    /1 commit failed with UNKNOWN_MEMBER_ID/,
+    /Probably the silence exceeded/,
+  ],
   [
     'poll-kafka-python.coordinator',
     /"exporting" exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
     /\b10 s to 11\.5 s after its last Fetch/,
-    /offset 26 in partition 0 and offset 25 in partition 1/,
+    /offset 26 in partition 0 and offset 25 in partition 1(?!.*prefetched)/,
   ],
-  ['poll-librdkafka.client', /"rendering" exceeded max\.poll\.interval\.ms \(10 s\) 3 times/, /offset 25 in partitions 0, 1 and 2/],
+  [
+    'poll-librdkafka.client',
+    /"rendering" exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
+    /3 commits failed with UNKNOWN_MEMBER_ID/,
+    /offset 25 in partitions 0, 1 and 2(?!.*prefetched)/,
+  ],
   [
     'poll-aiokafka.client',
     /"crawling".*poll/,
@@ -33,14 +47,24 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
     /(9\.9|10) s after its last Fetch/,
     /does not show the value of max\.poll\.interval\.ms/,
   ],
-  ['poll-kip848.coordinator', /"translating".*poll.*\(10 s\)/, /\b3 times/, /\b13 s after/],
+  [
+    'poll-kip848.coordinator',
+    /"translating" 3 times, as when max\.poll\.interval\.ms \(10 s\) is exceeded/,
+    /In 2 of these cases, the consumer left 13 s after/,
+    /from offset 26 in partitions 0 and 1/,
+    /may only have been prefetched/,
+  ],
   [
     'poll-static-librdkafka.coordinator',
     /"signing".*max\.poll\.interval\.ms \(10 s\)/,
     /session timeout is 6 s/,
     /offset 27 in partitions 0 and 1/,
   ],
-  ['record-librdkafka.client', /"billing" is stuck at offset 32 in partition 1\b/, /fails on (a|the) record/],
+  [
+    'record-librdkafka.client',
+    /"billing" is stuck at offset 32 in partition 1 of topic id "\S+" \(inferred name "charges"\)/,
+    /fails on (a|the) record/,
+  ],
   ['record-kafka-python.coordinator', /"mailing" is stuck at offset 17 in partition 0 of topic "newsletters"/, /fails on (a|the) record/],
   ['record-kip848.client', /"routing" is stuck at offset 30 in partition 2\b/, /fails on (a|the) record/],
   [
@@ -77,6 +101,37 @@ test('a consumer that exits at one record is stuck there, although its other par
 test('a single poll timeout is reported, also if the consumer fetches and commits in the background', async (t) => {
   const [first] = await findingsIn(pathOf('poll-once-librdkafka.coordinator'));
   t.regex(first?.title ?? '', /"resizing".*poll.*\(10 s\)/);
+  t.notRegex(first?.text ?? '', /after its last commit/);
+});
+
+test('a single poll timeout is reported, although the log end offset was out of date when the consumer left', async (t) => {
+  const [first] = await findingsIn(pathOf('poll-kafka-python.client-to22'));
+  t.regex(first?.title ?? '', /"exporting", as when max\.poll\.interval\.ms \(10 s\) is exceeded$/);
+  t.regex(first?.text ?? '', /11\.5 s after its last Fetch/);
+});
+
+test('the page of a group counts a last heartbeat without a member id, and gives only a bound for the time of the removal', async (t) => {
+  const page = await pageOf(['--group', 'invoicing'], pathOf('session-librdkafka.coordinator'), 200);
+  t.regex(page, /removed by 14:29:34/);
+  const silences = tableOf(page, 'Last requests of the members').map((row) => row['longest time between heartbeats']);
+  t.true(silences.includes('12.5 s (14:29:21 to 14:29:34)'), silences.join());
+});
+
+test('the refused commits of two groups are symptoms of their own sessions', async (t) => {
+  const { stdout } = await runCli([
+    'summary',
+    '--rows',
+    'finding',
+    pathOf('session-aiokafka.client'),
+    pathOf('session-kafka-python.client'),
+  ]);
+  const findings: FindingRow[] = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const refusals = findings.filter(({ code }) => code === 'request-refused');
+  const groups = refusals.map(({ causedBy }) => findings.find(({ id }) => id === causedBy)?.resourceName);
+  t.deepEqual(groups.toSorted(), ['archiving', 'geocoding']);
 });
 
 test('a commit that stays put is no problem if the capture lacks the fetches of its partition', async (t) => {

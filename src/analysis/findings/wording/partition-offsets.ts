@@ -1,6 +1,6 @@
 import { grouped, unique } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
-import type { Partition } from '../../entities/topics.ts';
+import { type Message, message, typed } from '../../../contract/message.ts';
+import type { Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../say.ts';
 
 export interface PartitionOffset {
@@ -10,7 +10,14 @@ export interface PartitionOffset {
 
 /** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
 export function offsetsInPartitions(all: readonly PartitionOffset[]): Message {
-  return say.listed(grouped(all, ({ partition }) => partition.topic).map(inOneTopic));
+  return say.listed(
+    grouped(all, ({ partition }) => partition.topic).map((same) => message`${inOneTopic(same)}${likelyName(same[0].partition.topic)}`),
+  );
+}
+
+/** ` (inferred name "a")` for a topic that the capture has only by its id, if its consumer's other requests imply the name. */
+function likelyName(topic: Topic): Message {
+  return topic.likely === topic ? [] : message` (inferred name ${typed('topic', topic.likely.name)})`;
 }
 
 function inOneTopic(all: readonly [PartitionOffset, ...PartitionOffset[]]): Message {

@@ -52,7 +52,7 @@ export function pollTimeoutsOf(cluster: Cluster, { group, members }: Membership)
   const lags = offsetsByGroup(cluster).get(group) ?? [];
   const candidates = members.flatMap((member) => pollTimeoutOf(cluster, member, lags) ?? []);
   // The log end offset is out of date while a consumer doesn't fetch, so it is enough that records were waiting at the first or last leave.
-  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(lags, each.origin))) return candidates;
+  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(cluster, lags, each))) return candidates;
   const certain = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain ? origin.client : [])));
   return candidates.filter(({ origin }) => certain.has(origin.client));
 }
@@ -69,7 +69,10 @@ function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly Committe
   const long = waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS);
   const commit = waitSinceCommit(member, origin.first);
   const isCertain = reason !== null || exact !== undefined;
-  const timeout = { member, origin, intervalMillis, wait: exact ?? (long?.since === 'fetch' ? long : (commit ?? long ?? null)), isCertain };
+  const wait = exact ?? (long?.since === 'fetch' ? long : (commit ?? long));
+  // An event within the poll interval came after the last poll, as an automatic commit does.
+  const isEstimate = wait !== undefined && wait.millis >= (intervalMillis ?? 0) - TOLERANCE_MILLIS;
+  const timeout = { member, origin, intervalMillis, wait: isEstimate ? wait : null, isCertain };
   if (isCertain) return timeout;
 
   // An automatic commit may follow the last poll.
@@ -134,8 +137,14 @@ function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[]
   return isOwnValue ? pollIntervalMillis : null;
 }
 
-/** Whether the group had committed all records when a member left. */
-function isIdle(lags: readonly CommittedOffset[], leave: Origin): boolean {
+/**
+ * Whether the group had committed all records when a member left. If the consumer was back soon, the records that it then found count too:
+ * most of them were written while it sent no Fetch.
+ */
+function isIdle(cluster: Cluster, lags: readonly CommittedOffset[], { member, origin, wait }: PollTimeout): boolean {
   const known = lags.filter((lag) => knownSince(lag) !== null);
-  return known.length > 0 && maxOf(known, (lag) => lagAt(lag, secondsOf(leave.first))) <= MAX_UNSEEN_MARKERS;
+  const back = successorOf(cluster, member)?.origin.last ?? null;
+  const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(origin.first, back) < wait.millis / 2;
+  const times = [secondsOf(origin.first), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];
+  return known.length > 0 && times.every((time) => maxOf(known, (lag) => lagAt(lag, time)) <= MAX_UNSEEN_MARKERS);
 }

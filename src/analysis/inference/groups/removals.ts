@@ -1,10 +1,14 @@
 import { elapsed, type Span } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { wouldShow } from '../coverage.ts';
 import { sessionTimeoutOf, shortestSessionMillis, successorOf, type Timeout } from './timeouts.ts';
+
+/** What a consumer gets for requests that it sends under a membership that has ended. */
+export const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
 
 /** A member that was silent for its whole session timeout, and came back after the coordinator had removed it. The span is the silence. */
 export interface Removal extends Span {

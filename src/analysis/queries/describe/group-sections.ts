@@ -161,7 +161,9 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
   const { end, fencedAt, latest, sessionTimeoutMillis } = member;
   const departure = departures(facts.cluster).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
-  if (end && facts.hasHappened(end.origin.first)) return message`${end.how} at ${facts.when(end.origin.first)}`;
+  // The capture shows only when a member learned of its removal.
+  if (end && facts.hasHappened(end.origin.first))
+    return message`${end.how === 'left' ? 'left at' : 'removed by'} ${facts.when(end.origin.first)}`;
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
   return isOutOfSight(facts, member) || elapsed(latest.last, facts.end) > sessionTimeoutMillis
     ? message`last seen at ${facts.when(latest.last)}`

@@ -16,7 +16,10 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   function activityOf({ origin, request, response }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
     if (request === null || !choice.hasResource(GROUP, request.groupId) || !scope.overlaps(origin.first, null)) return undefined;
     const memberId = request.memberId || (response !== null && 'memberId' in response && response.memberId);
-    const member = memberId ? scope.cluster.groups.member(request.groupId, memberId, origin.server) : undefined;
+    const { groups } = scope.cluster;
+    let member = memberId ? groups.member(request.groupId, memberId, origin.server) : undefined;
+    // librdkafka may send a last Heartbeat without its member id.
+    if (!memberId && 'generationId' in request) member = groups.memberOn(origin, request.groupId, request.generationId);
     return member && interned(activities, member, () => new MemberActivity(lastFetches.get(origin.client) ?? null));
   }
 

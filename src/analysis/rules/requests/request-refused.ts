@@ -5,6 +5,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
+import { formerMemberErrors } from '../../inference/groups/removals.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -54,6 +55,8 @@ function identityOf(cluster: Cluster, failure: Failure): unknown {
   const { origin, code, details } = failure;
   const hint = hintOf(cluster, failure, failure.last);
   if (reportedByClient.has(origin.apiKey)) return [origin.apiKey, code, details.message ?? hint, origin.client.id];
+  // Each group loses its members for a reason of its own.
+  if (formerMemberErrors.has(code)) return [origin.apiKey, code, details.message ?? hint, failure.group];
   // A missing topic fails every API that its clients use, so these errors are not split by API.
   return unknownTopicErrors.has(code) ? [hint] : [origin.apiKey, code, details.message ?? hint];
 }

@@ -2,8 +2,8 @@ import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../
 import { type Message, message, plain } from '../../../../contract/message.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../../origin/instants.ts';
 import type { Client, Origin } from '../../../../origin/origin.ts';
-import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
-import { failuresOf } from '../../../entities/failures.ts';
+import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
+import { countResponses, failuresOf } from '../../../entities/failures.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
 import { offsetsByGroup } from '../../../entities/offsets.ts';
@@ -12,14 +12,11 @@ import type { Finding, Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
 import { type PollTimeout, pollIntervalBehind, type Wait } from '../../../inference/groups/poll-timeouts.ts';
-import type { Removal } from '../../../inference/groups/removals.ts';
+import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { groupFields, rebalanced } from './group-findings.ts';
 
 // The findings of `group-unsettled` about members that lost their membership to a timeout.
-
-/** What a consumer gets for requests that it sends under a membership that has ended. */
-const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
 
 const SESSION_ACTION =
   'Find out why the heartbeats stopped: a slow handler in a library that sends none meanwhile, such as KafkaJS, a blocked event loop, ' +
@@ -70,13 +67,15 @@ export function describeRemovals(
         ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.listed(errors.map(say.error))}`
         : message`the consumer then joined as a new member`,
       member.end?.origin === member.origin &&
-        message`the request before that silence got this error too, so the member had been removed before it`,
+        message`the member's first request in the capture was already refused, so its removal came before this silence`,
       pollMillis !== undefined &&
         message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, which is its max.poll.interval.ms`,
       ...text,
     ],
     probableCause:
-      pollMillis !== undefined ? message`the application did not poll in time` : !limit && message`that exceeded the session timeout`,
+      pollMillis !== undefined
+        ? message`the application did not poll in time`
+        : !limit && message`the silence exceeded the session timeout`,
     action: pollMillis === undefined ? SESSION_ACTION : POLL_ACTION,
     ...fields,
     harm: blockedMillis > 0 ? { kind: 'blocked', clients: clients.length, millis: blockedMillis / clients.length, effect: title } : null,
@@ -116,7 +115,7 @@ export function describePollTimeouts(
   const often = timeouts.length > 1 ? message` ${say.times(timeouts.length)}` : '';
   const title = isCertain
     ? message`${who} of ${say.group(group)} exceeded max.poll.interval.ms${value}${often}`
-    : message`${who} left ${say.group(group)}${often} without closing, as after a poll timeout${value}`;
+    : message`${who} left ${say.group(group)}${often}, as when max.poll.interval.ms${value} is exceeded`;
   return {
     title,
     text: [
@@ -147,7 +146,7 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const shortest = shown.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
   const longest = maxOf(shown, ({ millis }) => millis);
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
-  const often = shown.length < timeouts.length ? message`${say.times(shown.length)} ` : timeouts.length > 1 ? 'each time ' : '';
+  const often = shown.length < timeouts.length ? message`in ${shown.length} of these cases, ` : timeouts.length > 1 ? 'each time ' : '';
   return message`${often}the consumer left ${time} after ${plain(waitStarts[shown[0].since])}`;
 }
 
@@ -167,13 +166,20 @@ function commonFields(
   const refusals = (failuresByGroup(cluster).get(group) ?? []).filter(
     ({ code, origin }) => formerMemberErrors.has(code) && affected.has(origin.client),
   );
-  const hasCommits = (offsetsByGroup(cluster).get(group) ?? []).some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
+  const offsets = offsetsByGroup(cluster).get(group) ?? [];
+  const hasCommits = offsets.some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
   const rereads = rereadsOf(cluster, group, clients, timeouts[0].origin);
   const records = sumOf(rereads, ({ offsetsAgain }) => offsetsAgain);
+  const committed = new Map(offsets.map((each) => [each.partition.likely, each.committed.value ?? 0]));
+  const hasMovedOn = rereads.some(({ partition, offset }) => (committed.get(partition.likely) ?? 0) > offset);
+  const refusedCommits = refusals.filter(({ origin, last }) => origin.apiKey === OFFSET_COMMIT && isAfter(last, span.first));
+  const commitErrors = unique(refusedCommits, ({ code }) => code).map(say.error);
   const text: Sentences = [
+    refusedCommits.length > 0 && message`${say.counted(countResponses(refusedCommits), 'commit')} failed with ${say.listed(commitErrors)}`,
     !hasCommits && message`the capture shows no accepted commit of the group`,
     records > 0 &&
       message`${say.counted(records, 'record')} ${records === 1 ? 'was' : 'were'} fetched again, from ${offsetsInPartitions(rereads)}`,
+    hasMovedOn && refusedCommits.length === 0 && message`they may only have been prefetched the first time, and not processed twice`,
     loop && rebalanced(group, loop.span),
     loop?.settled,
   ];
@@ -198,8 +204,8 @@ function commonFields(
 function rereadsOf(cluster: Cluster, group: Group, clients: readonly Client[], since: Origin) {
   return clients
     .flatMap((client) => positionsByClient(cluster).get(client) ?? [])
-    .flatMap(({ reread, partition, offsetsAgain, group: own }) => {
+    .flatMap(({ reread, partition, offsetsAgain, firstOffsetAgain, group: own }) => {
       const isAfterTimeout = reread !== null && offsetsAgain > 0 && (own ?? group) === group && isAfter(reread.last, since.first);
-      return isAfterTimeout ? { offset: reread.offset, partition, offsetsAgain } : [];
+      return isAfterTimeout ? { offset: firstOffsetAgain, partition, offsetsAgain } : [];
     });
 }
