@@ -67,7 +67,13 @@ export function term(kind: Term['kind'], name: string): Message {
 }
 
 export function messageText(parts: Message, show: (value: TypedValue) => string = ({ shown }) => shown): string {
-  return parts.map((part) => (typeof part === 'string' ? part : 'name' in part ? part.name : show(part))).join('');
+  let text = '';
+  for (const part of parts) {
+    // A quoted sentence brings its own full stop.
+    if (part === '.' && text.endsWith('."')) continue;
+    text += typeof part === 'string' ? part : 'name' in part ? part.name : show(part);
+  }
+  return text;
 }
 
 type Messages = Readonly<Record<string, Message | null>>;
