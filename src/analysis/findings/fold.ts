@@ -1,5 +1,5 @@
 import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
-import { type Message, message, messageText, type Term, type TypedValue } from '../../contract/message.ts';
+import { type Message, message, messageText, plain, type Term, type TypedValue } from '../../contract/message.ts';
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../origin/instants.ts';
 import { RECOVERY_MILLIS } from '../../origin/timings.ts';
@@ -149,9 +149,36 @@ function nameOf(party: TypedValue | Term): string {
   return messageText([party]);
 }
 
-/** The text of the first member. Of another member the title is enough, unless its text has a new fact, broker or client. */
-function mergedText([first, ...others]: NonEmpty<Linked>): Message[] {
+/** All that a finding says, except the names of brokers and clients. */
+function statementOf(linked: Linked): string {
+  return messageText([linked.finding.title, ...sentencesOf(linked)].flat().filter((part) => !isParty(part)));
+}
+
+/** `broker 1 (10.0.0.1:9092)`: the brokers and clients of a finding that `first` doesn't name. */
+function newParties(first: Linked, member: Linked): Message {
+  const partiesOf = (linked: Linked) => partiesIn([linked.finding.title, ...sentencesOf(linked)].flat());
+  const named = new Set(partiesOf(first).map(nameOf));
+  const [party, ...more] = [...new Map(partiesOf(member).map((each) => [nameOf(each), each]))].flatMap(([name, each]) =>
+    named.has(name) ? [] : [each],
+  );
+  if (party === undefined) return [];
+  // The host of an address adds nothing to it.
+  const shown = more.filter((each) => !more.some((other) => nameOf(other).startsWith(`${nameOf(each)}:`)));
+  const details = shown.length > 0 && message`(${say.listed(shown.map((each) => [each]))})`;
+  return say.joined(' ', plain(partyNouns.get(party.kind) ?? party.kind), [party], details);
+}
+
+/**
+ * The text of the first member. A member that says the same is only named. Of another member the title is enough, unless its text has a
+ * new fact, broker or client.
+ */
+function mergedText([first, ...rest]: NonEmpty<Linked>): Message[] {
+  const statement = statementOf(first);
+  const same = new Set(rest.filter((member) => statementOf(member) === statement && newParties(first, member).length > 0));
+  const others = rest.filter((member) => !same.has(member));
   const text = sentencesOf(first);
+  const sameParties = Array.from(same, (member) => newParties(first, member));
+  if (same.size > 0) text.push(message`the same applies to ${say.listed(sameParties, MAX_NAMED)}`);
   const factsIn = (sentences: readonly Message[]) => sentences.flatMap((words) => [shapeOf(words), ...partiesIn(words).map(nameOf)]);
   // Counting a single member takes as much room as quoting it.
   const quoted = others.length > MAX_QUOTED + 1 ? MAX_QUOTED : others.length;
@@ -161,15 +188,15 @@ function mergedText([first, ...others]: NonEmpty<Linked>): Message[] {
     const own = sentencesOf(member);
     text.push(message`also, ${title}`, ...(factsIn(own).every((fact) => stated.has(fact)) ? [] : own));
   }
-  const rest = others.slice(quoted).map(({ finding }) => finding);
-  if (rest.length === 0) return text;
-  const { brokers, clients, hosts } = mergedAbout(rest);
+  const unquoted = others.slice(quoted).map(({ finding }) => finding);
+  if (unquoted.length === 0) return text;
+  const { brokers, clients, hosts } = mergedAbout(unquoted);
   const parties = say.joined(
     '; ',
     clients.length > 0 ? say.clients(clients, MAX_NAMED) : hosts.length > 0 && say.hosts(hosts, MAX_NAMED),
     brokers.length > 0 && say.brokers(brokers, MAX_NAMED),
   );
-  const more = say.counted(rest.length, 'more similar finding');
+  const more = say.counted(unquoted.length, 'more similar finding');
   return [...text, message`"summary --rows finding" lists ${more}${parties.length > 0 ? message`, about ${parties}` : ''}`];
 }
 

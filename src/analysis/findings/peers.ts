@@ -4,6 +4,7 @@ import type { Software } from '../../contract/profile-row.ts';
 import { isAfter, type Span, spanOf } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
+import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Profile } from '../model/profiles.ts';
 import type { Sentences } from './rule.ts';
@@ -50,7 +51,7 @@ const traits: readonly ((attempt: Attempt) => Message | null | undefined)[] = [
   ({ server }) => plain(server.isIpv6 ? 'IPv6' : 'IPv4'),
   ({ api }) => api && message`${say.api(api.key)} version ${api.version}`,
   ({ mechanism }) => (mechanism ? name(mechanism) : null),
-  ({ principal }) => (principal ? message`principal ${say.principal(principal)}` : null),
+  ({ principal }) => (principal === ANONYMOUS ? plain('no login') : principal ? message`principal ${say.principal(principal)}` : null),
 ];
 
 function name(text: string): Message {

@@ -23,6 +23,7 @@ test('equal findings about three brokers are one problem that keeps the count of
   const [first, ...others] = await folded(PLAIN_CLIENT);
   t.is(first?.title, 'Broker 3 closed 10 connections that had not authenticated with SASL; similar for brokers 1 and 2');
   t.regex(first?.text ?? '', /Also, broker 1 closed 9 connections .* Also, broker 2 closed 9 connections/);
+  t.regex(first?.text ?? '', /while client "meter-gateway" used no login\./);
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
   t.deepEqual(
     others.map(({ code }) => code),
@@ -58,7 +59,14 @@ test('a fold of many findings names every broker', async (t) => {
   const rows = await folded([listing, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
   t.is(rows.length, 1);
   t.regex(rows[0]?.title ?? '', /broker 1 .*; similar for brokers 2, 3, 4 and 4 more$/);
-  t.regex(rows[0]?.text ?? '', /broker 2 .*broker 3 .* lists 5 more similar findings, about .*brokers 4, 5, 6, 7 and 8\.$/);
+  t.regex(rows[0]?.text ?? '', /The same applies to broker 2 \(10\.0\.0\.2:9092\), broker 3 .* and broker 8 \(10\.0\.0\.8:9092\)\.$/);
+  t.notRegex(rows[0]?.text ?? '', /Also/);
+});
+
+test('of many findings with different counts, two are quoted and the others are named', async (t) => {
+  const more = [1.9, 1.95].map((at) => refused(1, at));
+  const [row] = await folded([listing, ...more, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
+  t.regex(row?.text ?? '', /broker 2 .*broker 3 .* lists 5 more similar findings, about .*brokers 4, 5, 6, 7 and 8\.$/);
 });
 
 test('findings whose quantities differ in number and grammar are folded', async (t) => {
