@@ -5,10 +5,10 @@ import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.
 import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
 import type { FailureRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
-import { elapsed, inOrder, type PacketNames, type Span, spanOf } from '../../origin/instants.ts';
+import { elapsed, inOrder, isAfter, type PacketNames, type Span, spanOf } from '../../origin/instants.ts';
 import type { Server } from '../../origin/server.ts';
 import { RECOVERY_MILLIS } from '../../origin/timings.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
 import { codeName, TOPIC } from '../../protocol/schema/enums.ts';
 import { errorCodesOf, errorNames } from '../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
@@ -21,7 +21,7 @@ import { attemptsSentence, beginningOf, brokerHostSentence } from '../findings/w
 import { hintOf } from '../findings/wording/hints.ts';
 import { outcomeSentence } from '../findings/wording/recoveries.ts';
 import { resourcesOf } from '../findings/wording/resources.ts';
-import { mayHost, outageAt, outageConnections } from '../inference/brokers/outages.ts';
+import { mayHost, outageAt, outageConnections, outages } from '../inference/brokers/outages.ts';
 import { failedConnections } from '../inference/connections/failed-attempts.ts';
 import { outageBehindFailure, reportedErrors, routineFailures } from '../inference/requests/triage.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -31,10 +31,13 @@ import type { Found } from './findings.ts';
 
 /** A broker gives these to the clients of a partition whose leader has changed. */
 const leaderErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'LEADER_NOT_AVAILABLE');
+/** Brokers learn of a change to a partition at slightly different times, and meanwhile give these to each other. */
+const staleMetadataErrors = new Set([...leaderErrors, ...errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID')]);
 /** A coordinator moves with the leader of its partition of these topics. */
 const coordinatorTopics = new Set(['__consumer_offsets', '__transaction_state']);
 const coordinatorErrors = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_LOAD_IN_PROGRESS');
-/** If more client ids than this got the same error, they share an entry. */
+const sessionErrors = errorCodesOf('FETCH_SESSION_ID_NOT_FOUND');
+/** If more client ids than this got the same error, they share an entry. Brokers always share one. */
 const MAX_SEPARATE_CLIENTS = 2;
 /** Of more clients or resources than this, an entry names only the first. */
 const MAX_NAMED = 4;
@@ -56,7 +59,7 @@ export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailu
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
   const { cluster, filteredCounts } = scope;
   const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
-  const coverages = [errorCoverage(found), leaderChangeCoverage(cluster, found)];
+  const coverages = [errorCoverage(found), leaderChangeCoverage(cluster, found), restartCoverage(cluster)];
   const others = failurePartsOf(cluster, filteredCounts.requests.errors).filter(
     ({ episode, code, topic }) =>
       code !== THROTTLED &&
@@ -68,7 +71,7 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
   );
   return grouped(inOrder(others), ({ origin, code, broker }) => [broker.clusterId, origin.apiKey, code])
     .flatMap((alike) => {
-      const byClient = grouped(alike, ({ origin }) => origin.client.id);
+      const byClient = grouped(alike, ({ origin: { client } }) => client.nodeId !== null || client.id);
       return byClient.length > MAX_SEPARATE_CLIENTS ? [alike] : byClient;
     })
     .map((alike) => {
@@ -79,16 +82,18 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
         outcome: null,
         server: origin.server,
         count: countResponses(alike),
-        text: () => [errorSentence(scope, alike), meaningSentence(scope, alike[0]), outcomeSentence(cluster, alike, scope.span.end)],
+        text: () => [errorSentence(scope, alike), meaningSentence(scope, alike), outcomeSentence(cluster, alike, scope.span.end)],
       };
     });
 }
 
-/** Returns a test of whether a finding of that time names an error's code, and its client or group. */
+/** Returns a test of whether a finding is about an error, or is of that time and names its code, and its client or group. */
 function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
   const named = found.flatMap(({ linked: { finding } }) => (finding.about.errors ?? []).map((code) => ({ code, finding })));
   const byCode = indexed(named, ({ code }) => code);
+  const subjects = new Set(found.flatMap(({ linked: { finding } }) => (finding.about.errors?.length && finding.subjects) || []));
   return (failure) => {
+    if (subjects.has(failure)) return true;
     const { code, group, origin } = failure;
     const hasClient = ({ about: { clients = [], groups = [] } }: Finding) =>
       clients.some(({ id, host }) => id === origin.client.id && host === origin.client.host) || groups.some((each) => each === group);
@@ -115,6 +120,18 @@ export function leaderChangeCoverage(cluster: Cluster, found: readonly Found[]):
   };
 }
 
+/** Returns a test of whether an error only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
+function restartCoverage(cluster: Cluster): (failure: Failure) => boolean {
+  const stops = outages(cluster).filter(({ kind }) => kind !== 'unresponsive');
+  return ({ code, count, origin, latest }) => {
+    if (!sessionErrors.has(code)) return false;
+    const before = [origin, latest].map(({ server, last }) =>
+      stops.filter(({ servers, first }) => servers.includes(server) && isAfter(last, first)),
+    );
+    return before.every((own) => own.length > 0) && count <= new Set(before.flat()).size;
+  };
+}
+
 function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
   return !(elapsed(span.last, first) > RECOVERY_MILLIS || elapsed(until, span.first) > RECOVERY_MILLIS);
 }
@@ -134,7 +151,11 @@ function errorSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
   return message`${request} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(cluster, alike))}`;
 }
 
-function meaningSentence({ cluster }: Scope, failure: Failure): Message {
+function meaningSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
+  const [failure] = alike;
+  const isBriefAtFollower = ({ origin, code, longestMillis }: Failure) =>
+    origin.apiKey === FETCH && origin.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
+  if (alike.every(isBriefAtFollower)) return plain('a follower gets this briefly when a partition is created, moved or deleted');
   return hintOf(cluster, failure, failure.last)?.sentence ?? plain(errorFacts(failure.origin.apiKey, failure.code).meaning);
 }
 

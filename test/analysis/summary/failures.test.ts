@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { connectionFrom, exchange, ordersMetadata } from '../cluster-lab.ts';
+import { connectionFrom, createTopic, exchange, ordersMetadata } from '../cluster-lab.ts';
 import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 
@@ -13,6 +13,14 @@ const write = (at: number, errorCode = 0, valueBytes = 10) =>
   produce(at, { 'orders-0': { errorCode, records: [batch(1, { valueBytes })] } });
 const heartbeat = (at: number, errorCode = 0) =>
   exchange(at, 'Heartbeat', 3, { groupId: 'billing', generationId: 1, memberId: 'm', groupInstanceId: null }, { errorCode });
+const lookUp = (at: number) =>
+  exchange(
+    at,
+    'Metadata',
+    1,
+    { topics: [{ name: 'orders' }] },
+    { brokers: [], controllerId: 1, topics: [{ errorCode: 3, name: 'orders', isInternal: false, partitions: [] }] },
+  );
 const shop = (...script: ScriptedExchange[]) => connectionFrom('shop', script);
 const attempts = (count: number, server: string, client = '10.0.0.1'): ScriptedConnection[] =>
   Array.from({ length: count }, (_, at) => ({ client: `${client}:${41_000 + at}`, server, script: [], syn: 'refused', closedAt: 1 + at }));
@@ -30,6 +38,12 @@ const listed: readonly (readonly [about: string, connections: ScriptedConnection
     /Produce from client "shop" for topic "orders" failed once with NOT_LEADER_OR_FOLLOWER at broker 1\..* does not show whether a later retry/,
   ],
   ['an error whose retry failed', [shop(write(97, NOT_LEADER), write(98, NOT_LEADER))], /still there at the last attempt, 2 s before the/],
+  [
+    'errors that ended long before the capture',
+    [shop(write(1, NOT_LEADER), write(2, NOT_LEADER))],
+    /came 98 s before the capture ended, and it is unknown whether/,
+  ],
+  ['a missing topic that another client created', [shop(lookUp(1)), connectionFrom('ops', [createTopic(2)])], /UNKNOWN_TOPIC_OR_PARTITION/],
   ['an error whose retry succeeded late', [shop(write(1, NOT_LEADER), write(21))], /a comparable request succeeded 20 s later/],
   [
     'an error that keeps coming back',
@@ -51,6 +65,7 @@ for (const [about, connections, says] of listed) {
 
 const unlisted: readonly (readonly [about: string, connections: ScriptedConnection[]])[] = [
   ['an error whose retry soon succeeded at the new leader', [shop(write(1, NOT_LEADER)), connectionFrom('shop', [write(2)], AT_BROKER_2)]],
+  ['a check for a topic that the client then created', [shop(lookUp(1), createTopic(2))]],
   ['a step of the protocol', [shop(heartbeat(1, REBALANCING))]],
   ['a sequence error that the producer overcame', [shop(write(1, OUT_OF_ORDER), write(2))]],
   ['an error that a finding reports', [shop(write(1, TOO_LARGE))]],
@@ -122,3 +137,20 @@ for (const [name, command, says] of recordings) {
     t.regex((await runCli([...command, `test/data/findings/${name}.pcap.gz`])).stdout, says);
   });
 }
+
+test('the fetch sessions that a rolling restart ended are not listed as failures', async (t) => {
+  const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/rolling-at-broker1.pcap.gz']);
+  t.regex(stdout, /broker-stopped/);
+  t.notRegex(stdout, /failed .* with FETCH_SESSION_ID_NOT_FOUND/);
+});
+
+test('the brief errors of followers share an entry, which says when they occur', async (t) => {
+  const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/topic-recreated-at-leader.pcap.gz']);
+  t.regex(stdout, /Fetch from clients "broker-.-fetcher-0" and "broker-.-fetcher-0" .* A follower gets this briefly/);
+});
+
+test('errors that a finding counts without naming their client are not listed again', async (t) => {
+  const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/brokers-advertise-one-address.pcap.gz']);
+  t.regex(stdout, /reached the wrong broker/);
+  t.notRegex(stdout, /failed .* with NOT_LEADER_OR_FOLLOWER/);
+});

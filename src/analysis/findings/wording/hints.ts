@@ -107,7 +107,7 @@ function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition):
   return {
     sentence: since
       ? message`the broker did not know the topic or the partition, but ${isAfter(since, last) ? 'a later' : 'an earlier'} Metadata response lists the topic`
-      : message`the broker has no topic of this name`,
+      : message`the broker has no topic of this ${topic.isUnnamed ? 'id' : 'name'}`,
     ofRefusalRow: message`the broker has no topic of this name: misspelt, deleted, or of another cluster`,
   };
 }

@@ -5,6 +5,7 @@ import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { type Failure, seriesOf } from '../../entities/failures.ts';
@@ -53,10 +54,18 @@ export function outcomeSentence(cluster: Cluster, failures: NonEmpty<Failure>, e
   const unrecovered = latest.filter(({ recovered }) => recovered === null);
   if (unrecovered.length === 0) return successSentence(cluster, failures, end);
   if (unrecovered.length < latest.length) return plain('only some of these requests are known to have succeeded later');
-  const when = beforeEnd(cluster, spanOf(failures).last, end);
-  if (series.every(hasFailedAgain)) return message`the error was still there at the last attempt, ${when}`;
+  const { last } = spanOf(failures);
   // Admin requests aren't repeated until they succeed.
-  return dataPathApis.has(failures[0].origin.apiKey) ? plain('the capture does not show whether a later retry succeeded') : null;
+  const isRetried = dataPathApis.has(failures[0].origin.apiKey);
+  // A client that retries, but not here, may have succeeded at a broker that isn't captured, or with a new topic id.
+  const mayHaveMovedOn = isRetried && elapsed(last, end) > RECOVERY_MILLIS;
+  if (series.every(hasFailedAgain)) {
+    const when = beforeEnd(cluster, last, end);
+    return mayHaveMovedOn
+      ? message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`
+      : message`the error was still there at the last attempt, ${when}`;
+  }
+  return isRetried ? plain('the capture does not show whether a later retry succeeded') : null;
 }
 
 /** An earlier episode of the same error may have no recovery of its own. */

@@ -1,5 +1,5 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
-import { elapsed, inOrder } from '../../../origin/instants.ts';
+import { elapsed, inOrder, isAfter } from '../../../origin/instants.ts';
 import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import {
   apiKeysOf,
@@ -21,6 +21,7 @@ import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
+import { creations } from './operations.ts';
 
 /**
  * Thresholds for retriable errors. Such an error is harmful once `count` retries in a row have failed, over at least `unendedMillis`. If a
@@ -119,11 +120,20 @@ export const reportedErrors = derived((cluster): ReportableError[] =>
 export const routineFailures = derived((cluster): ReadonlySet<Failure> => {
   const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
   const series = seriesOf(failuresOf(cluster).filter((failure) => !reported.has(failure)));
-  const isExpected = (failure: Failure) => waitErrors.has(failure.code) || isForAwaitedInternalTopic(cluster, failure);
+  const isExpected = (failure: Failure) =>
+    waitErrors.has(failure.code) || isForAwaitedInternalTopic(cluster, failure) || isCheckBeforeCreation(cluster, failure);
   return new Set(
     series.flatMap((episodes) => episodes.filter((each) => isExpected(each) || (episodes.length < LASTING.count && endedSoon(each)))),
   );
 });
+
+/** Whether a client asked if a topic exists, and then created it. */
+function isCheckBeforeCreation(cluster: Cluster, { code, topic, origin, last }: Failure): boolean {
+  if (topic === null || !unknownTopicErrors.has(code) || recordApis.has(origin.apiKey)) return false;
+  return (creations(cluster).get(topic) ?? []).some(
+    ({ origin: { client, first } }) => client === origin.client && isAfter(first, last) && !(elapsed(last, first) > RECOVERY_MILLIS),
+  );
+}
 
 function endedSoon({ code, first, recovered }: Failure): boolean {
   return !costlyErrors.has(code) && recovered !== null && !(elapsed(first, recovered) > RECOVERY_MILLIS);
