@@ -69,6 +69,7 @@ const unlisted: readonly (readonly [about: string, connections: ScriptedConnecti
   ['a step of the protocol', [shop(heartbeat(1, REBALANCING))]],
   ['a sequence error that the producer overcame', [shop(write(1, OUT_OF_ORDER), write(2))]],
   ['an error that a finding reports', [shop(write(1, TOO_LARGE))]],
+  ['an error that a finding counts without naming its client', [shop(ordersMetadata(1, { host: 'kafka' }), write(2, NOT_LEADER))]],
   ['refusals that a finding reports', attempts(3, '10.0.0.2:9092', '10.0.0.9')],
   ['two refusals at an unknown port', attempts(2, '10.0.0.19:7000')],
   ['refusals between hosts without Kafka', attempts(3, '10.0.0.19:7000', '10.0.0.77')],
@@ -147,10 +148,4 @@ test('the fetch sessions that a rolling restart ended are not listed as failures
 test('the brief errors of followers share an entry, which says when they occur', async (t) => {
   const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/topic-recreated-at-leader.pcap.gz']);
   t.regex(stdout, /Fetch from clients "broker-.-fetcher-0" and "broker-.-fetcher-0" .* A follower gets this briefly/);
-});
-
-test('errors that a finding counts without naming their client are not listed again', async (t) => {
-  const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/brokers-advertise-one-address.pcap.gz']);
-  t.regex(stdout, /reached the wrong broker/);
-  t.notRegex(stdout, /failed .* with NOT_LEADER_OR_FOLLOWER/);
 });
