@@ -41,7 +41,7 @@ export function isFolded(linked: Linked | Fold): boolean {
 export function fold(all: readonly Linked[]): Fold[] {
   const byCause = indexed(all, ({ cause }) => cause);
   const foldsBelow = (cause: Fold | null): Fold[] => {
-    const siblings = (cause?.members ?? [null]).flatMap((member) => byCause.get(member) ?? []);
+    const siblings = (cause?.members ?? [null]).flatMap((member) => byCause.get(member) ?? []).filter((each) => !repeatsCause(each));
     return equalFindings(siblings, cause !== null).flatMap((members) => {
       const folded: Fold = { rule: members[0].rule, finding: merged(members), cause, symptoms: [], members };
       const symptoms = foldsBelow(folded);
@@ -50,6 +50,12 @@ export function fold(all: readonly Linked[]): Fold[] {
     });
   };
   return foldsBelow(null);
+}
+
+function repeatsCause({ finding: { stalled }, cause, symptoms }: Linked): boolean {
+  if (stalled === undefined || symptoms.length > 0) return false;
+  const stated = new Set(cause?.finding.stalled?.map(({ likely }) => likely));
+  return stalled.every(({ likely }) => stated.has(likely));
 }
 
 /** Groups findings and keeps their order. Without a common cause, only findings of the same time can be one incident. */

@@ -10,7 +10,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import { type AnyResource, namedResource } from '../entities/resources.ts';
-import type { Topic } from '../entities/topics.ts';
+import type { Partition, Topic } from '../entities/topics.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NamedResource } from '../model/errors.ts';
 import { type Evidence, requestsLike } from './evidence.ts';
@@ -86,6 +86,8 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   readonly probableCause?: Message | false | null | undefined;
   /** `probableCause` may also be what caused the finding that explains this one, so it is never left out. */
   readonly isProbableCauseDeeper?: boolean;
+  /** The partitions in which it says that a consumer does not advance. People aren't shown a symptom that only repeats those of its cause. */
+  readonly stalled?: readonly Partition[];
   /** A sentence on why the capture can't show whether this is a problem. It is left out if the finding has harm or a cause. */
   readonly doubt?: Message | null;
   /** Advice that replaces `docs.action`, where that doesn't fit this finding. */

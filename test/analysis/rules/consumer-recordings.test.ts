@@ -92,6 +92,13 @@ for (const [name] of faults.filter(([name]) => name.startsWith('record-'))) {
   });
 }
 
+test('the table omits a symptom that only repeats the stuck partition, and the rows keep it', async (t) => {
+  const path = pathOf('record-aiokafka.coordinator');
+  t.like(await findingsIn(path), [{ code: 'consumer-stuck' }, { code: 'consumer-stopped' }]);
+  const { stdout } = await runCli(['summary', '-f', 'table', path]);
+  t.deepEqual(stdout.match(/consumer-(stuck|stopped)/g), ['consumer-stuck']);
+});
+
 test('a consumer that exits at one record is stuck there, although its other partitions advance', async (t) => {
   const findings = await findingsIn(pathOf('record-exit-librdkafka.client'));
   t.is(findings.filter(({ severity }) => severity === 'problem').length, 1);

@@ -188,6 +188,7 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
     proof,
     ...aboutResource(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
+    stalled: partitions,
     harm: harmOf(cluster, stalls, effect),
     subjects: [group, ...origins.map(({ client }) => client), ...topics],
   };

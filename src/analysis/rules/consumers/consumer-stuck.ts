@@ -198,6 +198,7 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
       mayFail && places.length === 1
         ? { view: 'record', partition: position.partition, offset, ...selection }
         : { view: 'lines', apis: [FETCH], ...selection },
+    stalled: isOver ? [] : places.map(({ partition }) => partition),
     harm: harmOf(stuck),
     subjects: [origin.client, ...about.groups],
   });
@@ -251,6 +252,7 @@ function describeBlocks(blocks: NonEmpty<CommitBlock>): Finding {
     evidence: isCaptured
       ? { view: 'record', partition, offset, clients: about.clients }
       : { view: 'lines', apis: commitApis, resource: group },
+    stalled: places.map((each) => each.partition),
     harm: doubt === null ? { kind: 'blocked', clients: 1, millis, effect: title } : null,
     subjects: [position.origin.client, group],
   });
