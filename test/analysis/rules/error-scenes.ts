@@ -421,6 +421,18 @@ export const errorScenes: readonly Scene[] = [
   },
   {
     code: 'request-refused',
+    about: 'no coordinator for one group, while another has one',
+    trigger: [
+      shop(metadata(0, brokers(1)), ...each(10, (at) => coordinator(at, 0, 15))),
+      connectionFrom('other', [
+        exchange(1, 'Heartbeat', 3, { groupId: 'audit', generationId: 1, memberId: 'm', groupInstanceId: null }, { errorCode: 0 }),
+      ]),
+    ],
+    script: /the internal topic __consumer_offsets\.$/,
+    nearMiss: [shop(metadata(0, brokers(1)))],
+  },
+  {
+    code: 'request-refused',
     about: 'no coordinator with one broker',
     trigger: [shop(metadata(0, brokers(1)), ...each(10, (at) => coordinator(at, 0, 15)))],
     script: /Probably that topic cannot be created, because offsets.topic.replication.factor exceeds the 1 broker in Metadata\.$/,

@@ -1,16 +1,15 @@
 import { nearest } from '../../../base/text/nearest.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
 import { configKey, configKeys, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs/key-table.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import { type Broker, brokerCount } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, brokerCount } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
@@ -23,6 +22,8 @@ import { missingCoordinatorSentence } from './coordinators.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 const [INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER_ID] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL', 'UNKNOWN_MEMBER_ID');
+const groupApis = apiKeysOf('Heartbeat', 'ConsumerGroupHeartbeat', 'OffsetCommit');
+const transactionApis = apiKeysOf('EndTxn');
 
 /** An explanation of an error that is more specific than the meaning of its code. */
 export interface Hint {
@@ -41,8 +42,7 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
   const { code, origin, resource, details, broker, topic, group } = failure;
   const missing = missingCoordinator(cluster, failure);
   if (missing !== null) return { sentence: missingCoordinatorSentence(missing) };
-  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR)
-    return coordinatorHint(cluster, origin, details.transactionalId !== null);
+  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(cluster, failure);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (resource === null) return null;
@@ -77,7 +77,9 @@ function assignorHint(cluster: Cluster, group: Group, at: PacketPosition): Hint 
 }
 
 /** A broker creates the internal topic on demand, which fails while there are too few brokers (`AutoTopicCreationManager`). */
-function coordinatorHint(cluster: Cluster, { server }: Origin, isForTransactions: boolean): Hint {
+function coordinatorHint(cluster: Cluster, failure: Failure): Hint {
+  const { server } = failure.origin;
+  const isForTransactions = failure.details.transactionalId !== null;
   const [topic, key] = isForTransactions
     ? (['__transaction_state', 'transaction.state.log.replication.factor'] as const)
     : (['__consumer_offsets', 'offsets.topic.replication.factor'] as const);
@@ -85,13 +87,26 @@ function coordinatorHint(cluster: Cluster, { server }: Origin, isForTransactions
   const factor = Number((own && cluster.configs.valueAt(own, key, undefined, server))?.value ?? configKey(BROKER, key)?.default);
   const brokers = brokerCount(cluster);
   const hasTooFewBrokers = brokers > 0 && brokers < factor && cluster.topics.partitionCount(topic, server) === null;
+  // The topic exists if a coordinator served others. After a recovery, it may have been created later.
+  const exists = failure.recovered === null && hasServed(cluster, failure.broker, isForTransactions ? transactionApis : groupApis);
   return {
     sentence: message`a coordinator is the leader of a partition of the internal topic ${topic}`,
     probableCause:
       hasTooFewBrokers &&
+      !exists &&
       message`that topic cannot be created, because ${say.configKey(key)} exceeds the ${say.counted(brokers, 'broker')} in Metadata`,
     configKeys: [key],
   };
+}
+
+/** Whether any broker of the same cluster responded to one of these APIs without an error. */
+function hasServed(cluster: Cluster, { clusterId }: Broker, apis: ReadonlySet<number>): boolean {
+  return [...cluster.profiles.all()].some(({ served }) =>
+    [...(served ?? [])].some(
+      ([server, versions]) =>
+        [...apis].some((apiKey) => versions.get(apiKey) !== undefined) && brokerAt(cluster, server).clusterId === clusterId,
+    ),
+  );
 }
 
 function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition): Hint {
