@@ -159,3 +159,9 @@ for (const [about, earlier, isSuspected] of [
     t.is(text.includes('Each request was DescribeConfigs version 4'), isSuspected);
     t.is(text.includes('does not support that version'), isSuspected);
   });
+
+test('a version is not suspected if the snapshot length cut the ApiVersions response short', async (t) => {
+  const text = await findingsOf('test/data/findings/plain-client-cut-short.pcap.gz', 'closed-unanswered');
+  t.regex(text, /closed 9 connections/);
+  t.notRegex(text, /does not support that version/);
+});

@@ -1,6 +1,7 @@
 import { maxOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -92,7 +93,8 @@ function commonVersion(cluster: Cluster, oldest: readonly Closing[], isRepeated:
   const { apiKey, server } = first.origin;
   const { offer, apis } = cluster.servers.of(server);
   const isSame = oldest.every(({ origin, apiVersion }) => origin.apiKey === apiKey && apiVersion === first.apiVersion);
-  if (!isSame || offer !== null) return { cause: [] };
+  // A snapshot length may have cut the ApiVersions response short.
+  if (!isSame || offer !== null || apis.has(API_VERSIONS)) return { cause: [] };
   const served = [...cluster.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
   if (served.some((version) => version >= first.apiVersion)) return { cause: [] };
   const isPrompt = oldest.every(({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS);
