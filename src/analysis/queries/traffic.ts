@@ -19,6 +19,7 @@ import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts
 import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../entities/topics.ts';
 import { codecsText, plus } from '../entities/traffic.ts';
+import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -191,7 +192,13 @@ export class TrafficQuery {
 
   *groups(most?: number): Generator<GroupRow> {
     const groups = grouped(this.#offsets, (each) => [each.group.serial, each.topic.serial, isCommitted(each)]);
-    for (const offsets of largestFirst(groups, (each) => lagSum(each) ?? -1).slice(0, most)) {
+    const resumedAfter = (offsets: NonEmpty<Offset>) =>
+      offsets.every(isCommitted) && offsets.length >= (offsets[0].topic.partitionCount ?? 0)
+        ? offsetsBeforeResumption(this.#cluster, offsets)
+        : null;
+    // Of the groups without lag, those that resumed at the end come first.
+    const weightOf = (offsets: NonEmpty<Offset>) => (lagSum(offsets) ?? -1) || (resumedAfter(offsets) === null ? 0 : 0.5);
+    for (const offsets of largestFirst(groups, weightOf).slice(0, most)) {
       const [first] = offsets;
       yield {
         type: 'group',
@@ -199,6 +206,7 @@ export class TrafficQuery {
         ...topicMembers(first.topic),
         assignor: latestAssignor(this.#cluster, first.group, this.#scope.span.end),
         isUnsubscribed: isUnsubscribed(this.#cluster, offsets.filter(isCommitted), this.#scope.span.end),
+        resumedAfter: resumedAfter(offsets),
         partitions: Math.max(offsets.length, first.topic.partitionCount ?? 0),
         partitionsKnown: offsets.filter(hasLag).length,
         ...this.#lag.members(offsets),

@@ -326,6 +326,7 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
       { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
       ...lastKnownColumns<GroupRow>(cells),
       { heading: 'subscribers', cell: (row) => (row.isUnsubscribed ? cells.notable('none') : null) },
+      { heading: 'resumed after', cell: (row) => (row.resumedAfter ? cells.notable(many(row.resumedAfter, 'offset')) : null) },
       { heading: 'over time', cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)) },
       {
         heading: 'partitions',
@@ -340,6 +341,9 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
     table,
     lacksOffsets && '≥ and ?: the capture lacks the offsets of some partitions',
     rows.some(({ isUnsubscribed }) => isUnsubscribed) && 'none: no member subscribes to the topic, but the group keeps its old offsets',
+    rows.some(({ resumedAfter }) => resumedAfter) &&
+      'resumed after: the consumer started at offsets that its group had committed earlier, so auto.offset.reset did not apply. ' +
+        'They equal the log ends, so it had nothing to read',
     ...lastKnownNotes(rows),
   );
 }

@@ -28,6 +28,20 @@ test.serial('the lag of a topic that a group left behind is marked in its rows, 
   t.regex(textOf(page, 'Offsets'), /No member of group "loyalty" subscribes to topic "stay-bookings".* lag of 1,244/);
 });
 
+test.serial('summary marks only the group that resumed at the log ends', async (t) => {
+  const { stdout } = await runCli(['summary', '-q', '--rows', 'group', recording('committed-offsets-beat-earliest')]);
+  const rows = stdout
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  t.deepEqual(
+    rows.flatMap(({ group, resumedAfter }) => (resumedAfter === null ? [] : [[group, resumedAfter]])),
+    [['results-exports', 246 + 238 + 228]],
+  );
+  const summary = await runCli(['summary', '-q', '-f', 'table', recording('committed-offsets-beat-earliest')]);
+  t.regex(summary.stdout, /auto\.offset\.reset did not apply[\s\S]*results-exports .* 712 offsets/);
+});
+
 test.serial('the page of a group that resumed at the log ends says that auto.offset.reset did not apply', async (t) => {
   const page = await pageOf(['group:results-exports'], recording('committed-offsets-beat-earliest'));
   t.regex(
