@@ -2,7 +2,7 @@ import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../base/colle
 import { type Message, message, messageText, plain, type Term, type TypedValue } from '../../contract/message.ts';
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../origin/instants.ts';
-import { RECOVERY_MILLIS } from '../../origin/timings.ts';
+import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../origin/timings.ts';
 import { interval } from '../inference/intervals.ts';
 import type { Evidence } from './evidence.ts';
 import type { Linked } from './link.ts';
@@ -43,13 +43,20 @@ export function fold(all: readonly Linked[]): Fold[] {
   const foldsBelow = (cause: Fold | null): Fold[] => {
     const siblings = (cause?.members ?? [null]).flatMap((member) => byCause.get(member) ?? []).filter((each) => !repeatsCause(each));
     return equalFindings(siblings, cause !== null).flatMap((members) => {
-      const folded: Fold = { rule: members[0].rule, finding: merged(members), cause, symptoms: [], members };
+      const folded: Fold = { rule: members[0].rule, finding: withoutSentencesOf(cause, merged(members)), cause, symptoms: [], members };
       const symptoms = foldsBelow(folded);
       folded.symptoms.push(...symptoms.filter((each) => each.cause === folded));
       return [folded, ...symptoms];
     });
   };
   return foldsBelow(null);
+}
+
+/** A symptom is printed below its cause, so it needn't repeat what that says. It keeps its first sentence, which names its subject. */
+function withoutSentencesOf(cause: Fold | null, symptom: Finding): Finding {
+  if (cause === null) return symptom;
+  const stated = new Set(sentencesOf(cause).map((words) => messageText(words)));
+  return { ...symptom, text: symptom.text.filter((words, index) => index === 0 || !words || !stated.has(messageText(words))) };
 }
 
 function repeatsCause({ finding: { stalled }, cause, symptoms }: Linked): boolean {
@@ -83,9 +90,9 @@ function equalFindings(siblings: readonly Linked[], hasCause: boolean): NonEmpty
   return [...indexed(siblings, (linked) => groupOf.get(linked) ?? linked).values()];
 }
 
-/** Causes that follow each other, such as two crashes, keep their own symptoms however close they are. */
+/** Causes that follow each other, such as the stops of a rolling restart, keep their own times and symptoms. They must begin together. */
 function periodOf({ finding: { first, last }, symptoms }: Linked) {
-  return interval(first, last, 0, symptoms.length > 0 ? 0 : RECOVERY_MILLIS);
+  return symptoms.length > 0 ? interval(first, first, 0, EARLY_MILLIS) : interval(first, last, 0, RECOVERY_MILLIS);
 }
 
 function isParty(part: Message[number]): part is TypedValue | Term {

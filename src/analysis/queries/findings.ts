@@ -50,7 +50,7 @@ export function foldedFindings(all: readonly Found[], scope: Scope, packets: Pac
   const folds = fold([...originals.keys()]);
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
   const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
-  const isChanged = (each: Linked) => isFolded(each) || (each.cause !== null && isFolded(each.cause));
+  const isChanged = (each: Linked) => isFolded(each) || each.cause !== null;
   return folds
     .map((each) => (isChanged(each) ? foundOf(each, idOf, scope, packets) : (originals.get(each) as Found)))
     .sort((one, other) => Number(isSecurityRisk(one.row)) - Number(isSecurityRisk(other.row)));
