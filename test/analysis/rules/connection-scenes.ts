@@ -147,14 +147,14 @@ export const connectionScenes: readonly Scene[] = [
     about: 'a name, unless the client goes on',
     trigger: [connectionFrom('app', byName)],
     script:
-      /^problem: Client "app" did not get from the bootstrap server .* \| Broker 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
+      /^problem: Client "app" reached the bootstrap server, but not .* \| Broker 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
     nearMiss: [connectionFrom('app', [...byName, read(8)])],
   },
   {
     code: 'advertised-unreachable',
     about: 'a name, unless another client of the host works with that listener',
     trigger: [connectionFrom('probe', byName), connectionFrom('shop', [written], { server: '10.0.0.1:9093' })],
-    script: /^problem: Client "probe" did not get from the bootstrap server/,
+    script: /^problem: Client "probe" reached the bootstrap server, but not/,
     nearMiss: [connectionFrom('probe', byName), connectionFrom('shop', [written])],
   },
   {
@@ -164,14 +164,14 @@ export const connectionScenes: readonly Scene[] = [
       connectionFrom('probe', byName),
       connectionFrom('shop', [metadata(1, [[1, '10.0.1.1', 9092]], 'other'), written], { server: '10.0.1.1:9092' }),
     ],
-    script: /^problem: Client "probe" did not get from the bootstrap server/,
+    script: /^problem: Client "probe" reached the bootstrap server, but not/,
     nearMiss: [connectionFrom('probe', byName), connectionFrom('shop', [written], { server: '10.0.0.2:9092' })],
   },
   {
     code: 'advertised-unreachable',
     about: 'localhost, unless a port is forwarded',
     trigger: [{ script: [local] }],
-    script: /Client "tool" did not get from the bootstrap server .* On host 10.0.0.9, a loopback address leads to the client's own host/,
+    script: /Client "tool" reached the bootstrap server, but not .* On host 10.0.0.9, a loopback address leads to the client's own host/,
     nearMiss: [{ script: [local] }, served],
   },
   {

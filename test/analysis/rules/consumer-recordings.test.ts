@@ -49,7 +49,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
   ],
   [
     'poll-kip848.coordinator',
-    /"translating" 3 times, as when max\.poll\.interval\.ms \(10 s\) is exceeded/,
+    /"translating" may have exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
     /In 2 of these cases, the consumer left 13 s after/,
     /from offset 26 in partitions 0 and 1/,
     /may only have been prefetched/,
@@ -113,7 +113,7 @@ test('a single poll timeout is reported, also if the consumer fetches and commit
 
 test('a single poll timeout is reported, although the log end offset was out of date when the consumer left', async (t) => {
   const [first] = await findingsIn(pathOf('poll-kafka-python.client-to22'));
-  t.regex(first?.title ?? '', /"exporting", as when max\.poll\.interval\.ms \(10 s\) is exceeded$/);
+  t.regex(first?.title ?? '', /"exporting" may have exceeded max\.poll\.interval\.ms \(10 s\)$/);
   t.regex(first?.text ?? '', /11\.5 s after its last Fetch/);
 });
 

@@ -458,7 +458,7 @@ export const errorScenes: readonly Scene[] = [
     about: 'a mistyped name is a notice',
     trigger: [ops(describe(1, 'topic:order', [], { errorCode: 3 }))],
     script:
-      'notice: DescribeConfigs for topic "order" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "ops" for topic "order" failed once with UNKNOWN_TOPIC_OR_PARTITION. The broker has no topic of this name.',
+      'notice: DescribeConfigs for topic "order" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "ops" for topic "order" failed once with UNKNOWN_TOPIC_OR_PARTITION. The broker has no such topic.',
     nearMiss: [ops(describe(1, 'topic:orders', []))],
   },
   {

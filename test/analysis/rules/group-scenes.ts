@@ -360,7 +360,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'a member polls too late, not just once',
     trigger: [leavesEachMinute(50_000)],
     script:
-      'problem: A consumer left group "billing" twice, as when max.poll.interval.ms (50 s) is exceeded | Client "worker" left group "billing" twice, but kept running. ' +
+      'problem: A consumer of group "billing" may have exceeded max.poll.interval.ms (50 s) twice | Client "worker" left group "billing" twice, but kept running. ' +
       'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no accepted commit of the group. ' +
       'Group "billing" rebalanced 3 times in 2 min. Probably the application exceeded max.poll.interval.ms.',
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
@@ -379,7 +379,7 @@ export const groupScenes: readonly Scene[] = [
     trigger: [
       connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), commits(5, 1), commits(10, 2), leave(40), joinsWithPollInterval(45, 3)),
     ],
-    script: /^notice: A consumer left group "billing", as when max.poll.interval.ms \(20 s\) is exceeded \|/,
+    script: /^notice: A consumer of group "billing" may have exceeded max.poll.interval.ms \(20 s\) \|/,
     nearMiss: [
       connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), commits(5, 1), commits(35, 2), leave(40), joinsWithPollInterval(45, 3)),
     ],
@@ -496,7 +496,7 @@ export const groupScenes: readonly Scene[] = [
         handshake: false,
       },
     ],
-    script: /twice, as when max.poll.interval.ms \(5 s\) is exceeded \| .* rebalanced twice in 7 s\./,
+    script: /may have exceeded max.poll.interval.ms \(5 s\) twice \| .* rebalanced twice in 7 s\./,
     nearMiss: [
       connectionOnPort(
         'worker',

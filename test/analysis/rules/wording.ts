@@ -16,8 +16,9 @@ export function longSentences(text: string): string[] {
   return text.split(/(?<=\.)\s+/).filter((sentence) => countWords(sentence) > MAX_SENTENCE_WORDS);
 }
 
-/** A quoted string comes from the capture, so it counts as one word. */
-const ownWords = (words: string) => words.replace(/"(?:[^"\\]|\\.)*"/g, 'NAME');
+/** A quoted string comes from the capture, so it counts as one word. A full stop at its end may also end our sentence. */
+const ownWords = (words: string) =>
+  words.replace(/"(?:[^"\\]|\\.)*"( [A-Z])?/g, (quoted: string, next = '') => `NAME${/\." [A-Z]$/.test(quoted) ? '.' : ''}${next}`);
 
 /** A title guesses no cause, and a text at most one, in a sentence that begins with "Probably". */
 export function guessingFaults({ title = '', text }: FindingRow): string[] {

@@ -149,3 +149,9 @@ test('the brief errors of followers share an entry, which says when they occur',
   const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/topic-recreated-at-leader.pcap.gz']);
   t.regex(stdout, /Fetch from clients "broker-.-fetcher-0" and "broker-.-fetcher-0" .* A follower gets this briefly/);
 });
+
+test.serial('a missing share coordinator is not explained with the topic of group coordinators', async (t) => {
+  const { stdout } = await runCli(['summary', '-q', '--rows', 'failure', 'test/data/findings/share-poison-record.pcap.gz']);
+  t.regex(stdout, /COORDINATOR_NOT_AVAILABLE/);
+  t.notRegex(stdout, /__consumer_offsets/);
+});

@@ -77,9 +77,11 @@ function assignorHint(cluster: Cluster, group: Group, at: PacketPosition): Hint 
 }
 
 /** A broker creates the internal topic on demand, which fails while there are too few brokers (`AutoTopicCreationManager`). */
-function coordinatorHint(cluster: Cluster, failure: Failure): Hint {
+function coordinatorHint(cluster: Cluster, failure: Failure): Hint | null {
   const { server } = failure.origin;
   const isForTransactions = failure.details.transactionalId !== null;
+  // A share coordinator (KIP-932) has another internal topic.
+  if (!isForTransactions && failure.group === null) return null;
   const [topic, key] = isForTransactions
     ? (['__transaction_state', 'transaction.state.log.replication.factor'] as const)
     : (['__consumer_offsets', 'offsets.topic.replication.factor'] as const);
@@ -122,7 +124,7 @@ function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition):
   return {
     sentence: since
       ? message`the broker did not know the topic or the partition, but ${isAfter(since, last) ? 'a later' : 'an earlier'} Metadata response lists the topic`
-      : message`the broker has no topic of this ${topic.isUnnamed ? 'id' : 'name'}`,
+      : message`the broker has no such topic`,
     ofRefusalRow: message`the broker has no topic of this name: misspelt, deleted, or of another cluster`,
   };
 }

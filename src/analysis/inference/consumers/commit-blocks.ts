@@ -30,7 +30,7 @@ import { positionsOfGroup } from './readers.ts';
 //   backlog           the consumer is still working through the older records of another partition
 //   back pressure     the consumer pauses before it fetches more, or has resumed by the end of the capture
 
-/** Single records don't explain a consumer that holds back more partitions than this. The limit also keeps the search linear. */
+/** With more stuck partitions than this, bad records are an unlikely cause. The limit also keeps the search linear. */
 const MAX_BLOCKED_PARTITIONS = 32;
 
 /** A committed offset that still did not advance when the capture ended. The span is from fetching the records to the latest commit. */
@@ -46,7 +46,7 @@ export interface CommitBlock extends Span {
   readonly survivedRestart: boolean;
   /** The consumer went on fetching the partition, so it has not paused it. */
   readonly isFetching: boolean;
-  /** The capture shows that the consumer doesn't just commit this partition rarely, as a sink does that commits when a file is full. */
+  /** A commit was due. False if the consumer may just commit rarely, like a sink that commits only when a file is full. */
   readonly isOverdue: boolean;
 }
 

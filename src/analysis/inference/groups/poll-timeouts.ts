@@ -16,11 +16,11 @@ import type { Removal } from './removals.ts';
 import { successorOf, timeoutSourceOf } from './timeouts.ts';
 
 // A consumer leaves its group by itself if its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`), and joins
-// again with the next poll. Only some clients state that reason (KIP-800). The others are recognised by these signs:
+// again with the next poll. Only some clients state that reason (KIP-800). For the others, the process must have kept running: it
+// joined again on the same connection, or kept that connection open. A timeout is then:
 //
-// - The process kept running: it joined again on the same connection, or kept that connection open.
-// - It left one poll interval after it got records or partitions. That is enough.
-// - Otherwise it left later than that, while records were waiting and its commits had stopped advancing. That makes a timeout probable.
+// - certain, if it left one poll interval after it got records or partitions;
+// - probable, if it left later than that, while records were waiting and its commits had stopped advancing.
 //   librdkafka fetches in the background, so its Fetch requests don't show when the application polled.
 
 const POLL_KEY = 'max.poll.interval.ms';
@@ -49,15 +49,15 @@ export interface Wait {
 }
 
 export function pollTimeoutsOf(cluster: Cluster, { group, members }: Membership): PollTimeout[] {
-  const lags = offsetsByGroup(cluster).get(group) ?? [];
-  const candidates = members.flatMap((member) => pollTimeoutOf(cluster, member, lags) ?? []);
+  const offsets = offsetsByGroup(cluster).get(group) ?? [];
+  const candidates = members.flatMap((member) => pollTimeoutOf(cluster, member, offsets) ?? []);
   // The log end offset is out of date while a consumer doesn't fetch, so it is enough that records were waiting at the first or last leave.
-  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(cluster, lags, each))) return candidates;
+  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(cluster, offsets, each))) return candidates;
   const certain = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain ? origin.client : [])));
   return candidates.filter(({ origin }) => certain.has(origin.client));
 }
 
-function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly CommittedOffset[]): PollTimeout | null {
+function pollTimeoutOf(cluster: Cluster, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
   const { end } = member;
   if (end?.how !== 'left' || member.protocol === 'share') return null;
   const { origin, reason } = end;
@@ -70,17 +70,17 @@ function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly Committe
   const commit = waitSinceCommit(member, origin.first);
   const isCertain = reason !== null || exact !== undefined;
   const wait = exact ?? (long?.since === 'fetch' ? long : (commit ?? long));
-  // An event within the poll interval came after the last poll, as an automatic commit does.
+  // An event less than one poll interval before the member left can't have been its last poll.
   const isEstimate = wait !== undefined && wait.millis >= (intervalMillis ?? 0) - TOLERANCE_MILLIS;
   const timeout = { member, origin, intervalMillis, wait: isEstimate ? wait : null, isCertain };
   if (isCertain) return timeout;
 
-  // An automatic commit may follow the last poll.
+  // An automatic commit may come up to one auto.commit.interval.ms after the last poll. A later commit shows that it polled again.
   const hasProgressed =
     commit !== null && commit.millis <= Math.max(2 * TOLERANCE_MILLIS, (intervalMillis ?? 0) - AUTO_COMMIT_MILLIS - TOLERANCE_MILLIS);
   if (hasProgressed || (long === undefined && member.isNew) || successorOf(cluster, member) === undefined) return null;
   // Without any record or commit, only the length of the membership suggests a timeout.
-  const hasWorked = lags.length > 0 || member.fetchedAt !== null;
+  const hasWorked = offsets.length > 0 || member.fetchedAt !== null;
   return hasWorked || long === undefined || long.millis <= 2 * (intervalMillis ?? 0) ? timeout : null;
 }
 
@@ -88,7 +88,7 @@ function pollTimeoutOf(cluster: Cluster, member: Member, lags: readonly Committe
  * The poll interval of a member whose heartbeats stopped about that long after it got records or partitions; otherwise null. A static
  * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
  */
-export function pollIntervalBehind(cluster: Cluster, { member, first: lastRequest, timeout }: Removal): number | null {
+export function pollIntervalCausingRemoval(cluster: Cluster, { member, first: lastRequest, timeout }: Removal): number | null {
   if (member.instanceId === null && member.protocol !== 'consumer') return null;
   const waits = waitsUntil(member, lastRequest);
   const intervalMillis = pollIntervalOf(cluster, member, waits, false);
@@ -141,8 +141,8 @@ function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[]
  * Whether the group had committed all records when a member left. If the consumer was back soon, the records that it then found count too:
  * most of them were written while it sent no Fetch.
  */
-function isIdle(cluster: Cluster, lags: readonly CommittedOffset[], { member, origin, wait }: PollTimeout): boolean {
-  const known = lags.filter((lag) => knownSince(lag) !== null);
+function isIdle(cluster: Cluster, offsets: readonly CommittedOffset[], { member, origin, wait }: PollTimeout): boolean {
+  const known = offsets.filter((lag) => knownSince(lag) !== null);
   const back = successorOf(cluster, member)?.origin.last ?? null;
   const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(origin.first, back) < wait.millis / 2;
   const times = [secondsOf(origin.first), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];

@@ -118,7 +118,7 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
   const isLoopback = !isPortWrong && advertised.every((each) => each.isLoopback);
   const attempts = attemptsToReach(cluster, group[0], hosts);
   return {
-    title: message`${clientsInBrief(clients)} did not get from the bootstrap server to the advertised brokers`,
+    title: message`${clientsInBrief(clients)} reached the bootstrap server, but not the advertised brokers`,
     text: [
       message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
       message`${say.clients(clients)} got this metadata, but sent only bootstrap requests in the capture`,

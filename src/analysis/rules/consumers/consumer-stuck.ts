@@ -237,7 +237,7 @@ function describeBlocks(blocks: NonEmpty<CommitBlock>): Finding {
     text: [
       message`${fullNames([consumer])} commits nothing beyond ${offsetsInPartitions(places)}`,
       message`it fetched ${places.length === 1 ? 'that partition' : message`partition ${partition.index}`} up to offset ${position.furthest - 1}`,
-      message`its commit there did not move for ${say.duration(millis)}, while ${say.partitions(advanced.map((each) => each.partition))} advanced`,
+      message`its committed offset did not move for ${say.duration(millis)}, while ${say.partitions(advanced.map((each) => each.partition))} advanced`,
       survivedRestart && message`it had stopped at the same offset before it restarted or rejoined`,
       !isCaptured && message`the record at offset ${offset} was fetched before the capture began`,
     ],

@@ -11,8 +11,9 @@ import { positionsByClient } from '../../../entities/positions.ts';
 import type { Finding, Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
-import { type PollTimeout, pollIntervalBehind, type Wait } from '../../../inference/groups/poll-timeouts.ts';
+import { type PollTimeout, pollIntervalCausingRemoval, type Wait } from '../../../inference/groups/poll-timeouts.ts';
 import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
+import { successorOf } from '../../../inference/groups/timeouts.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { groupFields, rebalanced } from './group-findings.ts';
 
@@ -53,7 +54,7 @@ export function describeRemovals(
 
   const silence = message`${removals.length > 1 ? 'up to ' : ''}${say.duration(millis)}`;
   const limit = timeout && say.duration(timeout.millis);
-  const pollMillis = removals.map((each) => pollIntervalBehind(cluster, each)).find((each) => each !== null);
+  const pollMillis = removals.map((each) => pollIntervalCausingRemoval(cluster, each)).find((each) => each !== null);
   const title = titleOfRemovals(group, removals.length, longest, pollMillis);
   const blockedMillis = sumOf(removals, (each) => (each.member.assignment?.partitions === 0 ? 0 : each.millis));
   return {
@@ -66,8 +67,9 @@ export function describeRemovals(
       errors.length > 0
         ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.listed(errors.map(say.error))}`
         : message`the consumer then joined as a new member`,
+      errors.length > 0 && successorOf(cluster, member) !== undefined && message`the same process then joined again as a new member`,
       member.end?.origin === member.origin &&
-        message`the member's first request in the capture was already refused, so its removal came before this silence`,
+        message`its last request before that silence got the same error, so the capture lacks the start of this fault`,
       pollMillis !== undefined &&
         message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, which is its max.poll.interval.ms`,
       ...text,
@@ -115,7 +117,7 @@ export function describePollTimeouts(
   const often = timeouts.length > 1 ? message` ${say.times(timeouts.length)}` : '';
   const title = isCertain
     ? message`${who} of ${say.group(group)} exceeded max.poll.interval.ms${value}${often}`
-    : message`${who} left ${say.group(group)}${often}, as when max.poll.interval.ms${value} is exceeded`;
+    : message`${who} of ${say.group(group)} may have exceeded max.poll.interval.ms${value}${often}`;
   return {
     title,
     text: [
