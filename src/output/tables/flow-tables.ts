@@ -326,7 +326,10 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
       { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
       ...lastKnownColumns<GroupRow>(cells),
       { heading: 'subscribers', cell: (row) => (row.isUnsubscribed ? cells.notable('none') : null) },
-      { heading: 'resumed after', cell: (row) => (row.resumedAfter ? cells.notable(many(row.resumedAfter, 'offset')) : null) },
+      {
+        heading: 'committed earlier',
+        cell: (row) => (row.resumedAfter ? cells.notable(`all ${countText(row.resumedAfter)} offsets`) : null),
+      },
       { heading: 'over time', cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)) },
       {
         heading: 'partitions',
@@ -342,8 +345,8 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
     lacksOffsets && '≥ and ?: the capture lacks the offsets of some partitions',
     rows.some(({ isUnsubscribed }) => isUnsubscribed) && 'none: no member subscribes to the topic, but the group keeps its old offsets',
     rows.some(({ resumedAfter }) => resumedAfter) &&
-      'resumed after: the consumer started at offsets that its group had committed earlier, so auto.offset.reset did not apply. ' +
-        'They equal the log ends, so it had nothing to read',
+      'committed earlier: this group started during the capture, and resumed from its earlier commits, so auto.offset.reset did not apply. ' +
+        'The commits equal the log ends, so it had nothing to read',
     ...lastKnownNotes(rows),
   );
 }

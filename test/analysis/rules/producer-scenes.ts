@@ -84,7 +84,7 @@ export const producerScenes: readonly Scene[] = [
     about: 'a batch that was split twice and accepted is no loss',
     trigger: [on(1, tooLarge, part(1, 0, 4, MESSAGE_TOO_LARGE), part(2, 0, 2), part(3, 2, 2), part(4, 4, 4))],
     script:
-      'notice: Client "writer" had to split 2 batches after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 2 batches for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 129 bytes, but one of 129 bytes was accepted after the first refusal.',
+      'notice: Client "writer" had to split 2 batches after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 2 batches for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 129 bytes, but that size was accepted after the first refusal.',
     nearMiss: accepted,
   },
   {

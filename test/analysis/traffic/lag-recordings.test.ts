@@ -39,7 +39,7 @@ test.serial('summary marks only the group that resumed at the log ends', async (
     [['results-exports', 246 + 238 + 228]],
   );
   const summary = await runCli(['summary', '-q', '-f', 'table', recording('committed-offsets-beat-earliest')]);
-  t.regex(summary.stdout, /auto\.offset\.reset did not apply[\s\S]*results-exports .* 712 offsets/);
+  t.regex(summary.stdout, /auto\.offset\.reset did not apply[\s\S]*results-exports .* all 712 offsets/);
 });
 
 test.serial('the page of a group that resumed at the log ends says that auto.offset.reset did not apply', async (t) => {

@@ -21,6 +21,7 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const refusal = message`${where}the smallest refused batch had ${size(refused)}`;
   if (accepted === undefined) return refusal;
   if (accepted.bytes < refused) return message`${refusal}, and the largest accepted one had ${size(accepted.bytes)}`;
-  const when = isAfter(spanOf(refusals).first, accepted.at) ? 'before' : 'after';
-  return message`${refusal}, but one of ${size(accepted.bytes)} was accepted ${when} the first refusal`;
+  const which = accepted.bytes === refused ? message`that size` : message`one of ${size(accepted.bytes)}`;
+  const when = isAfter(spanOf(refusals).first, accepted.at) ? 'earlier' : 'after the first refusal';
+  return message`${refusal}, but ${which} was accepted ${when}`;
 }
