@@ -59,8 +59,8 @@ function withoutSentencesOf(cause: Fold | null, symptom: Finding): Finding {
   return { ...symptom, text: symptom.text.filter((words, index) => index === 0 || !words || !stated.has(messageText(words))) };
 }
 
-function repeatsCause({ finding: { stalled }, cause, symptoms }: Linked): boolean {
-  if (stalled === undefined || symptoms.length > 0) return false;
+function repeatsCause({ finding: { stalled = [] }, cause, symptoms }: Linked): boolean {
+  if (stalled.length === 0 || symptoms.length > 0) return false;
   const stated = new Set(cause?.finding.stalled?.map(({ likely }) => likely));
   return stalled.every(({ likely }) => stated.has(likely));
 }

@@ -24,7 +24,7 @@ export interface Found {
 }
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
-const linkedFindings = derived((cluster) => {
+export const linkedFindings = derived((cluster) => {
   const completed = (finding: Finding) => withCluster(cluster, withConfigValues(cluster, finding));
   return link(rules.flatMap((rule) => Array.from(rule.find(cluster), (finding) => ({ rule, finding: completed(finding) }))));
 });

@@ -27,7 +27,7 @@ import { outageBehindFailure, reportedErrors, routineFailures } from '../inferen
 import type { Cluster } from '../model/cluster.ts';
 import { THROTTLED } from '../model/errors.ts';
 import type { Scope } from '../scope/scope.ts';
-import type { Found } from './findings.ts';
+import { type Found, linkedFindings } from './findings.ts';
 
 /** A broker gives these to the clients of a partition whose leader has changed. */
 const leaderErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'LEADER_NOT_AVAILABLE');
@@ -53,7 +53,7 @@ export interface OtherFailure extends Span {
 
 /** The failures that match the filter and that none of `found` reports, the most frequent first. */
 export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailure[] {
-  return [...otherErrors(scope, found), ...otherAttempts(scope, found)].sort((one, other) => other.count - one.count);
+  return [...otherErrors(scope, found), ...otherAttempts(scope)].sort((one, other) => other.count - one.count);
 }
 
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
@@ -159,12 +159,13 @@ function meaningSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message 
   return hintOf(cluster, failure, failure.last)?.sentence ?? plain(errorFacts(failure.origin.apiKey, failure.code).meaning);
 }
 
-function otherAttempts(scope: Scope, found: readonly Found[]): OtherFailure[] {
+function otherAttempts(scope: Scope): OtherFailure[] {
   const { cluster, filter } = scope;
   // A connection without a request has no client id, topic or API that a filter could match.
   if (filter !== null && !filter.isNetworkOnly) return [];
+  // A connection can last longer than its finding, so a time range may leave out the finding but not the connection.
   const byServer = indexed(
-    found.flatMap(({ linked: { finding } }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
+    linkedFindings(cluster).flatMap(({ finding }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
     ({ server }) => server,
   );
   const isCovered = (each: Connection) =>

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { fold } from '../../../src/analysis/findings/fold.ts';
 import { rules } from '../../../src/analysis/rules/index.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { findingCodes } from '../../../src/contract/findings.ts';
@@ -23,6 +24,12 @@ for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
       // A cause also tells the harm of its symptoms.
       if (each.linked.symptoms.length === 0) t.deepEqual(unstatedNames(each), [], '`about` lacks what the text names');
     }
+    const linked = analysis.map((each) => each.linked);
+    const shown = fold(linked).flatMap(({ members }) => members);
+    t.true(
+      linked.every((each) => each.cause !== null || shown.includes(each)),
+      'tables leave out a root finding',
+    );
     const redacted = wordsOf(redactRow(found, new Pseudonyms('key')));
     const names = wordsOf(found).match(/"(?:[^"\\]|\\.)*"|\d+\.\d+\.\d+\.\d+/g) ?? [];
     t.deepEqual(
