@@ -45,10 +45,7 @@ export interface Section<Text = Message> {
   readonly facts?: readonly Text[];
   /** The last column holds sentences, which go beside the other cells or below them. */
   readonly prose?: boolean | 'below';
-  /**
-   * Set on a section that has nothing to show: what it would list, in the plural. A page names all of these in one sentence, which their
-   * notes follow.
-   */
+  /** Set on a section that has nothing to show: what it would list, in the plural. A page names all of these in one sentence. */
   readonly absent?: string;
 }
 
@@ -78,9 +75,8 @@ export function isBlank({ absent, rows = [], facts = [], note }: Section<readonl
 }
 
 /** `No unusual errors, admin changes or reads were seen.` */
-export function absenceText<Text>(absent: readonly Section<Text>[], textOf: (note: Text) => string): string {
+export function absenceText(absent: readonly Pick<Section, 'absent'>[]): string {
   const nouns = absent.map((section) => section.absent);
   const last = nouns.pop();
-  const notes = absent.flatMap(({ note }) => (note ? textOf(note) : []));
-  return [`No ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`, ...notes].join(' ');
+  return `No ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`;
 }

@@ -95,8 +95,3 @@ function optionalMembers({ client, server, clusterId, clientId, principal, resou
   };
   return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
 }
-
-export function findingRows(scope: Scope, packets: PacketNames, foldsFindings = false): FindingRow[] {
-  const all = findingsIn(scope, packets);
-  return (foldsFindings ? foldedFindings(all, scope, packets) : all).map(({ row }) => row);
-}

@@ -23,7 +23,7 @@ import { outcomeSentence } from '../findings/wording/recoveries.ts';
 import { resourcesOf } from '../findings/wording/resources.ts';
 import { mayHost, outageAt, outageConnections, outages } from '../inference/brokers/outages.ts';
 import { failedConnections } from '../inference/connections/failed-attempts.ts';
-import { outageBehindFailure, reportedErrors, routineFailures } from '../inference/requests/triage.ts';
+import { outageBehindFailure, reportedFailures, routineFailures } from '../inference/requests/triage.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { THROTTLED } from '../model/errors.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -58,12 +58,11 @@ export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailu
 
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
   const { cluster, filteredCounts } = scope;
-  const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
   const coverages = [errorCoverage(found), leaderChangeCoverage(cluster, found), restartCoverage(cluster)];
   const others = failurePartsOf(cluster, filteredCounts.requests.errors).filter(
     ({ episode, code, topic }) =>
       code !== THROTTLED &&
-      !reported.has(episode) &&
+      !reportedFailures(cluster).has(episode) &&
       !routineFailures(cluster).has(episode) &&
       (topic === null || scope.hasResource({ type: TOPIC, name: topic.name })) &&
       outageBehindFailure(cluster, episode) === undefined &&

@@ -23,7 +23,7 @@ export function showDescription(page: DescribePage, view: DescriptionView, print
   ];
   const absent = page.sections.filter((section) => section.absent !== undefined);
   const sections = page.sections.map((section) =>
-    section === absent[0] ? printer.text(cells.plain(absenceText(absent, view.text))) : sectionText(section, view, printer, cells),
+    section === absent[0] ? printer.text(cells.plain(absenceText(absent))) : sectionText(section, view, printer, cells),
   );
   // One page of each kind.
   const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);

@@ -67,7 +67,7 @@ function Content({ title, introduction, caveats = [], sections, related, see }: 
       {sections.map((section) =>
         section === absent[0] ? (
           <p key={section} class="absent">
-            {absenceText(absent, unlinked)}
+            {absenceText(absent)}
           </p>
         ) : (
           !isBlank(section) && <PageSection key={section} {...section} />

@@ -9,6 +9,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
+import { AUTO_COMMIT_MILLIS } from './commit-rhythm.ts';
 import { ownerOf } from './consumers.ts';
 
 // Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
@@ -26,8 +27,8 @@ import { ownerOf } from './consumers.ts';
 //   A client outside the group committed the offset                    its last Fetch from the topic
 //   otherwise                                                          the offset was last seen
 
-/** Consumers commit at this interval by default (`auto.commit.interval.ms`), so an offset of this age still counts as current. */
-const FRESH_SECONDS = 5;
+/** Consumers commit at this interval by default, so an offset of this age still counts as current. */
+const FRESH_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 /** A working coordinator delays its responses to these until all members have joined. */
 const rebalanceApis = new Set(apiKeysOf('JoinGroup', 'SyncGroup'));
 

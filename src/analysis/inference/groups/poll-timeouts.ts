@@ -1,7 +1,7 @@
 import { maxOf } from '../../../base/collections.ts';
 import { keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import type { Client, Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Membership } from '../../entities/memberships.ts';
@@ -124,14 +124,20 @@ function lastsFor({ millis }: Wait, intervalMillis: number): boolean {
   return Math.abs(millis - intervalMillis) <= Math.min(TOLERANCE_MILLIS, intervalMillis / 4);
 }
 
+/** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
+export function sendsPollInterval({ profiles }: Cluster, client: Client): boolean | null {
+  const software = profiles.of(client)?.software ?? [];
+  const identity = { clientId: client.id, software: software.length > 0 ? software : null };
+  return libraryOf(identity) && keyInLibrary(identity, POLL_KEY) === POLL_KEY;
+}
+
 /** The rebalance timeout of a join, if the client library sends its poll interval in that field. */
 function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[], hasReason: boolean): number | null {
   const source = timeoutSourceOf(cluster, member);
   if (source === undefined) return null;
   const { pollIntervalMillis, sessionTimeoutMillis, latest } = source;
-  const software = cluster.profiles.of(latest.client)?.software ?? [];
-  const identity = { clientId: latest.client.id, software: software.length > 0 ? software : null };
-  if (libraryOf(identity) !== null) return keyInLibrary(identity, POLL_KEY) === POLL_KEY ? pollIntervalMillis : null;
+  const isPollInterval = sendsPollInterval(cluster, latest.client);
+  if (isPollInterval !== null) return isPollInterval ? pollIntervalMillis : null;
   // aiokafka sends its session timeout there by default, and version 0 of JoinGroup has no such field.
   const isOwnValue = pollIntervalMillis !== sessionTimeoutMillis || hasReason || waits.some((wait) => lastsFor(wait, pollIntervalMillis));
   return isOwnValue ? pollIntervalMillis : null;

@@ -113,13 +113,14 @@ export const reportedErrors = derived((cluster): ReportableError[] =>
   }),
 );
 
+export const reportedFailures = derived((cluster): ReadonlySet<Failure> => new Set(reportedErrors(cluster).map(({ failure }) => failure)));
+
 /**
  * The only failures that `summary` and the pages don't list: the client's retry soon succeeded, and the error didn't go on. Codes that
  * are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isRoutineError`).
  */
 export const routineFailures = derived((cluster): ReadonlySet<Failure> => {
-  const reported = new Set(reportedErrors(cluster).map(({ failure }) => failure));
-  const series = seriesOf(failuresOf(cluster).filter((failure) => !reported.has(failure)));
+  const series = seriesOf(failuresOf(cluster).filter((failure) => !reportedFailures(cluster).has(failure)));
   const isExpected = (failure: Failure) =>
     waitErrors.has(failure.code) || isForAwaitedInternalTopic(cluster, failure) || isCheckBeforeCreation(cluster, failure);
   return new Set(

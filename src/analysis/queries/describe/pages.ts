@@ -4,7 +4,6 @@
 
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { nearest } from '../../../base/text/nearest.ts';
-import { keyInLibrary } from '../../../contract/client-libraries.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { spanOf } from '../../../origin/instants.ts';
@@ -19,7 +18,7 @@ import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
-import type { Profile } from '../../model/profiles.ts';
+import { sendsPollInterval } from '../../inference/groups/poll-timeouts.ts';
 import { isCommitted } from '../lag.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { accessSection } from './access-section.ts';
@@ -146,11 +145,12 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
   const own = new Set(clients);
   const writes = facts.flows.filter(({ role, origin }) => role === 'producer' && own.has(origin.client));
   const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
-  const profiles = clients.flatMap((client) => cluster.profiles.of(client) ?? []);
+  const withPollInterval = clients.filter((client) => sendsPollInterval(cluster, client));
+  const withoutPollInterval = clients.filter((client) => !sendsPollInterval(cluster, client));
   const limits = (what: string, millis: readonly number[]) =>
     millis.length > 0 && message`${plain(what)} ${say.listed(millis.map(say.duration))}`;
-  const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms', of = profiles) =>
-    of.flatMap(({ settings }) => settings.get(key) ?? []).map(Number);
+  const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms', of = clients) =>
+    of.flatMap((client) => cluster.profiles.of(client)?.settings.get(key) ?? []).map(Number);
   const configured = configsOf(facts, GROUP, group.id, group.clusterId);
   const coordinators = coordinatorsOf(facts, group);
   const assignor = latestAssignor(cluster, group, facts.end);
@@ -161,14 +161,8 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     assignor !== null && message`assignor ${name('text', assignor)}`,
     // In the newer protocols, the broker decides the session timeout.
     protocols.join() === 'classic' && limits('session timeout', declared('session.timeout.ms')),
-    limits('poll interval', declared('max.poll.interval.ms', profiles.filter(hasPollInterval))),
-    limits(
-      'rebalance timeout',
-      declared(
-        'max.poll.interval.ms',
-        profiles.filter((profile) => !hasPollInterval(profile)),
-      ),
-    ),
+    limits('poll interval', declared('max.poll.interval.ms', withPollInterval)),
+    limits('rebalance timeout', declared('max.poll.interval.ms', withoutPollInterval)),
   );
   const leaders = topics.length > 0 ? [leaderCoverage(facts, topics, plain(topics.length > 1 ? "its topics'" : "its topic's"))] : [];
   return {
@@ -196,12 +190,6 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     ],
     related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ origin }) => origin.client)].map(clientOption)],
   };
-}
-
-/** Whether a client's library is known to send its `max.poll.interval.ms` as the rebalance timeout. */
-function hasPollInterval({ client, software }: Profile): boolean {
-  const key = 'max.poll.interval.ms';
-  return keyInLibrary({ clientId: client.id, software: software.length > 0 ? software : null }, key) === key;
 }
 
 /** `ConfigHelper.describeConfigs` doesn't check whether a group exists. */

@@ -16,7 +16,7 @@ import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
-import { reportedErrors } from '../../inference/requests/triage.ts';
+import { reportedFailures } from '../../inference/requests/triage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
 import type { ClientFacts } from './client-facts.ts';
@@ -39,7 +39,6 @@ const LAST_STEPS = [
   [SASL_HANDSHAKE, 'the login'],
 ] as const;
 
-const reportable = derived((cluster) => new Set(reportedErrors(cluster).map(({ failure }) => failure)));
 /** Clients with an unanswered request other than a setup request. A request that is too large or malformed appears in no profile. */
 const withUnansweredWork = derived(
   ({ connections }) =>
@@ -57,7 +56,7 @@ function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
   const byError = grouped(failures, ({ code, origin }) => [code, origin.apiKey]).map((same) => ({
     ...same[0],
     count: countResponses(same),
-    isUnusual: same.some((failure) => reportable(cluster).has(failure)),
+    isUnusual: same.some((failure) => reportedFailures(cluster).has(failure)),
   }));
   const texts = byError
     .sort((one, other) => Number(other.isUnusual) - Number(one.isUnusual) || other.count - one.count)

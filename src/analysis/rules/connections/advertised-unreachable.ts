@@ -11,6 +11,7 @@ import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { isNotAccepted } from '../../inference/brokers/stops.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
@@ -91,10 +92,10 @@ function hasOtherPort({ origin: { server }, advertised, isRemote }: Bootstrap): 
 const failedAttempts = derived((cluster) =>
   indexed(
     tcpConnections(cluster).filter(
-      ({ outcome, server }) =>
-        (outcome === 'refused' || outcome === 'unanswered') &&
-        !acceptingAddresses(cluster).has(server.address) &&
-        cluster.servers.of(server).lastResponse === null,
+      (each) =>
+        isNotAccepted(each) &&
+        !acceptingAddresses(cluster).has(each.server.address) &&
+        cluster.servers.of(each.server).lastResponse === null,
     ),
     // A connection to a loopback address comes from one too, whatever address the client has for other servers.
     ({ host, server }) => (server.isLoopback ? LOOPBACK : host),
