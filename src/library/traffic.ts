@@ -58,19 +58,19 @@ export function trafficAnswer(
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
   const pass = analysisPass(scope, readers, trafficCountReaders);
-  const query = (record: SummaryRecord) => {
-    pass.observer.snapshot(record);
-    return new TrafficQuery(scope);
-  };
   return {
     ...pass,
-    query,
+    query(record) {
+      pass.observer.snapshot(record);
+      return new TrafficQuery(scope);
+    },
     report(diagnostics) {
       pass.report(diagnostics);
       reportUnnamed(scope, diagnostics);
     },
     rows(record) {
-      const asked = query(record);
+      pass.observer.finish(record);
+      const asked = new TrafficQuery(scope);
       // CSV output iterates over the rows several times, and would have to buffer the rows of a plain generator.
       return { [Symbol.iterator]: () => asked.rows() };
     },

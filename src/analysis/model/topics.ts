@@ -127,6 +127,11 @@ export class Topics extends PerClusterStore {
     if (from !== null && verdict === 'increased') this.countIncreases.push({ topic: name, from, to: listed });
   }
 
+  /** Frees what is needed only to notice a higher partition count. No response may follow. */
+  forgetHighestCounts(): void {
+    for (const known of this.#topics.values()) known.highestCount = null;
+  }
+
   /** Records that a topic has at least this many partitions. */
   noteSomePartitions(name: string, count: number, server: Server): void {
     const known = this.#ensure(name, server);

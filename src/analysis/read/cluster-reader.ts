@@ -67,6 +67,7 @@ export class ClusterReader implements TrafficObserver {
   finish(record: SummaryRecord): Cluster {
     this.#cluster.traffic.forgetAttempts();
     this.#cluster.offsets.forgetKeys();
+    this.#cluster.topics.forgetHighestCounts();
     for (const fetcher of this.#cluster.fetchers.all()) fetcher.finish();
     return this.snapshot(record);
   }
