@@ -176,6 +176,8 @@ export interface FindingRow {
   readonly id?: string;
   /** The id of the finding that explains this one. */
   readonly causedBy?: string | null;
+  /** Present if a notice is probably a routine event, which it names in a few words: `health checks from 3 hosts`. */
+  readonly routine?: string;
 }
 
 /** Errors of one API and code, or failed connection attempts with one destination and outcome, that no finding reports. */

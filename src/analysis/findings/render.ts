@@ -6,13 +6,19 @@ import { joined } from './say.ts';
 export interface Wording {
   readonly title: Message;
   readonly text: Message;
+  /** Null unless the finding is a routine event. */
+  readonly routine: Message | null;
 }
 
 /**
  * The only place where a finding becomes text. The terminal, NDJSON, the page and `--redact` all show the result, and no code parses it.
  */
 export function render(linked: Linked): Wording {
-  return { title: capitalized(linked.finding.title), text: joined(' ', ...sentencesOf(linked).map(sentence)) };
+  return { title: capitalized(linked.finding.title), text: joined(' ', ...sentencesOf(linked).map(sentence)), routine: routineOf(linked) };
+}
+
+export function routineOf({ finding: { routine, harm }, cause, symptoms }: Linked): Message | null {
+  return (!harm && cause === null && symptoms.length === 0 && routine) || null;
 }
 
 /** The sentences of a finding's text, without capital letters and full stops. */

@@ -90,6 +90,11 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   readonly stalled?: readonly Partition[];
   /** A sentence on why the capture can't show whether this is a problem. It is left out if the finding has harm or a cause. */
   readonly doubt?: Message | null;
+  /**
+   * A few words that name the event, if it is probably routine: `health checks from 3 hosts`. For people, such events share one line. It
+   * is ignored if the finding has harm, a cause or a symptom.
+   */
+  readonly routine?: Message | false | null | undefined;
   /** Advice that replaces `docs.action`, where that doesn't fit this finding. */
   readonly action?: string | undefined;
   readonly about: About;

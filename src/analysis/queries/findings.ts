@@ -75,6 +75,7 @@ function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope,
     see: command === null ? [] : argumentsOf(command),
     id: idOf(linked),
     causedBy: cause && idOf(cause),
+    ...(wording.routine && { routine: messageText(wording.routine) }),
   };
   // What folded findings have in common, such as their client, may be named only in their text.
   const title = isFolded(linked) ? [...finding.title, ...wording.text] : finding.title;

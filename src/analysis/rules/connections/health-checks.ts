@@ -29,12 +29,16 @@ export const healthChecks: Rule = {
         isForKafka(cluster, server),
     );
     const repeated = grouped(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
-    return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => ({
-      title: message`${briefHosts} opened ${say.counted(group.length, 'empty connection')} to ${briefServer}`,
-      text: [message`${clients} opened ${connections} to ${server}, and closed them without a request`],
-      probableCause: grouped(group, ({ host }) => host).every(isSpreadOut) && message`these are health checks`,
-      harm: null,
-    }));
+    return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => {
+      const areProbes = grouped(group, ({ host }) => host).every(isSpreadOut);
+      return {
+        title: message`${briefHosts} opened ${say.counted(group.length, 'empty connection')} to ${briefServer}`,
+        text: [message`${clients} opened ${connections} to ${server}, and closed them without a request`],
+        probableCause: areProbes && message`these are health checks`,
+        routine: areProbes && message`health checks from ${briefHosts}`,
+        harm: null,
+      };
+    });
   },
 };
 
