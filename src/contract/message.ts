@@ -20,6 +20,8 @@ export interface TypedValue {
   readonly shown: string;
   /** The value is named only for comparison. The finding is not about it, so a filter for the value doesn't select the finding. */
   readonly isPeer?: true;
+  /** The value is a `--client-id` pattern for the instances of a service, not the id of one client. */
+  readonly isPattern?: true;
 }
 
 /** A node id, an error name or a config key that a finding is about. `--redact` leaves it unchanged. */

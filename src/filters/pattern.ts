@@ -1,3 +1,4 @@
+import { globRegex } from '../base/text/glob.ts';
 import { FilterError } from '../errors.ts';
 
 /** Whether a text matches the filter. */
@@ -20,11 +21,7 @@ export function parseTexts(option: string, asked: string): TextTest {
 /** A text or a glob. */
 export function textTest(asked: string): TextTest {
   if (!/[*?]/.test(asked)) return (text) => text === asked;
-  const pattern = asked
-    .replaceAll(/[\\^$.|+()[\]{}]/g, '\\$&')
-    .replaceAll(/\*+/g, '.*')
-    .replaceAll('?', '.');
-  const glob = new RegExp(`^${pattern}$`, 'su');
+  const glob = globRegex(asked);
   return (text) => glob.test(text);
 }
 

@@ -2,6 +2,7 @@ import { indexed, unique } from '../../base/collections.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
 import { type Message, message, messageText, plain, term, typed } from '../../contract/message.ts';
+import { isDefaultId } from '../../contract/service-name.ts';
 import type { Client } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
@@ -15,8 +16,6 @@ import type { Cluster } from '../model/cluster.ts';
 // The phrases that findings' titles and sentences are made of.
 
 const MAX_LISTED = 3;
-/** The default client ids of client libraries. They affect only how a client is named in a sentence, never what a rule concludes. */
-const DEFAULT_ID = /^(adminclient|consumer|producer|rdkafka|sarama|kgo|kafkajs|kafka-python|aiokafka|segmentio|kafka-node-client)\b/;
 
 export const principal = (name: string) => typed('principal', name);
 /** Any other text from the capture: an error message, a transactional id. */
@@ -71,7 +70,7 @@ export function clientIds(ids: readonly (string | null)[]): Message {
 /** `client "till"`. Adds the host if the id is missing or a library default: `client "rdkafka" on 10.0.0.8`. */
 export function client({ id, host: address }: Pick<Client, 'id' | 'host'>): Message {
   if (!id) return message`a client without an id on ${host(address)}`;
-  return message`client ${clientId(id)}${DEFAULT_ID.test(id) ? message` on ${host(address)}` : ''}`;
+  return message`client ${clientId(id)}${isDefaultId(id) ? message` on ${host(address)}` : ''}`;
 }
 
 /** `client "till" on 10.0.0.8`, for sentences that need the host to distinguish processes. */
@@ -87,7 +86,7 @@ export function clients(all: readonly Pick<Client, 'id' | 'host'>[], most = MAX_
     const { id } = same[0];
     const where = addresses.length >= most ? message`${addresses.length} hosts` : listed(addresses, most);
     if (!id) return message`(no id) on ${where}`;
-    return DEFAULT_ID.test(id) || (addresses.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
+    return isDefaultId(id) || (addresses.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
   });
   return message`${plural(byId.length, 'client')} ${listed(names, most)}`;
 }

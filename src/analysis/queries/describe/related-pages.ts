@@ -13,7 +13,7 @@ function optionsFor(text: Message): string[][] {
   return text.flatMap((part) => {
     if (typeof part === 'string') return [];
     if (part.kind === 'broker') return [['--resource', `broker:${part.name}`]];
-    if (part.kind === 'client') return [['--client-id', exactPattern(part.value)]];
+    if (part.kind === 'client') return part.isPattern ? [] : [['--client-id', exactPattern(part.value)]];
     return part.kind === 'topic' || part.kind === 'group' ? [[`--${part.kind}`, exactPattern(part.value)]] : [];
   });
 }

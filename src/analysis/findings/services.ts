@@ -1,0 +1,106 @@
+// Folds clients into services, for every list that people read. contract/service-name.ts recognises the ids; this file adds what the whole
+// capture shows: which other ids a pattern must not select, and to which service a client with a generic id belongs.
+//
+//   for (const { name, items } of byService(cluster, flows, ({ origin }) => origin.client)) …   // a row for each service
+//   message`${services(cluster, clients)} waited`                                               // a list in a sentence
+
+import { indexed, interned, type NonEmpty, unique } from '../../base/collections.ts';
+import { type Message, message, typed } from '../../contract/message.ts';
+import { byServiceKey, isGenericId, KnownIds, serviceId, serviceKey, serviceName } from '../../contract/service-name.ts';
+import type { Client } from '../../origin/origin.ts';
+import { flowsByClient } from '../entities/topics.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import * as say from './say.ts';
+
+/** The items of a list that belong to one service. */
+export interface Service<Item> {
+  readonly items: NonEmpty<Item>;
+  /** The clients of these items, each once. The service may have other instances. */
+  readonly clients: NonEmpty<Client>;
+  /** `clickstream-* (6 pods)`, `"pricing" on 5 hosts`, `"sarama" on 3 hosts (group "shipping")`. A single client keeps its exact id. */
+  readonly name: Message;
+  /** The name without counts and hosts, which works as a `--client-id` pattern: `clickstream-*`, `"pricing"`. */
+  readonly id: Message;
+}
+
+/** Groups items by the service of their client, in the order of their first items. */
+export function byService<Item>(cluster: Cluster, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
+  return Array.from(indexed(items, (item) => serviceOf(cluster, clientOf(item))).values(), (same) => {
+    const clients = unique(same, clientOf) as NonEmpty<Client>;
+    return {
+      items: same,
+      clients,
+      // Getters, since most lists show only a few of their services.
+      get name() {
+        const [name, work] = [serviceName(clients, knownIds(cluster)), workOf(cluster, clients[0])];
+        return work === null ? name : message`${name} (${work.kind} ${typed(work.kind, work.name)})`;
+      },
+      get id() {
+        return serviceId(clients, knownIds(cluster));
+      },
+    };
+  });
+}
+
+/** A key that is equal for the instances of one service. Clients with a generic id are told apart by their work, or else by their host. */
+export function serviceOf(cluster: Cluster, client: Client): string {
+  return interned(serviceKeys(cluster), client, () => {
+    const key = serviceKey(client.id);
+    if (!isGenericId(client.id)) return key;
+    const work = workOf(cluster, client);
+    return `${key}\0${work === null ? client.host : `${work.kind} ${work.name}`}`;
+  });
+}
+
+/** `clickstream-* (6 pods), "sarama" on 3 hosts and 2 more`. For brevity, it doesn't tell apart the services that share a generic id. */
+export function services(cluster: Cluster, clients: readonly Client[], most?: number): Message {
+  const names = byServiceKey(clients, ({ id }) => id).map((same) => serviceName(same, knownIds(cluster)));
+  return say.listed(names, most);
+}
+
+const serviceKeys = derived(() => new Map<Client, string>());
+const allClients = derived(({ profiles }) => Array.from(profiles.all(), ({ client }) => client));
+const knownIds = derived((cluster) => new KnownIds(allClients(cluster)));
+
+/** What tells a client with a generic id from others with that id. */
+interface Work {
+  readonly kind: 'group' | 'topic';
+  readonly name: string;
+}
+
+/**
+ * The only group of the client's host, or else the topic to which the client wrote the most records. Null if there is neither, if the id
+ * isn't generic, or if only one host has such an id.
+ */
+function workOf(cluster: Cluster, client: Client): Work | null {
+  if (!isGenericId(client.id) || !sharedGenericKeys(cluster).has(serviceKey(client.id))) return null;
+  const [group, ...otherGroups] = groupsByHost(cluster).get(client.host) ?? [];
+  if (group !== undefined && otherGroups.length === 0) return { kind: 'group', name: group };
+  const written = (flowsByClient(cluster).get(client) ?? []).filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
+  const [most] = written.sort((one, other) => other.records - one.records);
+  return most === undefined ? null : { kind: 'topic', name: most.topic.name };
+}
+
+const sharedGenericKeys = derived((cluster) => {
+  const generic = allClients(cluster).filter(({ id }) => isGenericId(id));
+  const shared = byServiceKey(generic, ({ id }) => id).filter((same) => same.some(({ host }) => host !== same[0].host));
+  return new Set(shared.map(([{ id }]) => serviceKey(id)));
+});
+
+/** The default id of a Java consumer (`ConsumerConfig.maybeOverrideClientId`). It shows the group even if its coordinator wasn't captured. */
+const JAVA_CONSUMER = /^consumer-(?!null-)(.+)-\d+$/;
+
+const groupsByHost = derived((cluster) => {
+  const groups = new Map<string, Set<string>>();
+  const add = ({ host }: Client, group: string) => interned(groups, host, () => new Set()).add(group);
+  const members = new Set<Client>();
+  for (const { latest, groupId } of cluster.groups.members()) {
+    add(latest.client, groupId);
+    members.add(latest.client);
+  }
+  for (const client of allClients(cluster)) {
+    const group = members.has(client) ? undefined : JAVA_CONSUMER.exec(client.id ?? '')?.[1];
+    if (group !== undefined) add(client, group);
+  }
+  return groups;
+});
