@@ -1,4 +1,5 @@
 import { int16, int32 } from '../../base/wire/bytes.ts';
+import { isLater } from '../capture/packet.ts';
 import type { PendingRequest, PendingRequests } from './pending.ts';
 import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, isPlausibleHead } from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
@@ -42,8 +43,8 @@ const MAX_ID_STEP = 100;
  *
  * - A request needs a plausible header, and a body that decodes to its last byte. Without a schema, it needs a client id or a plausible
  *   frame after it. Away from the start of a segment, it needs both of those.
- * - A response needs the correlation id of a pending request, a body that decodes and names the requested resources, and after it either
- *   nothing or the next response. A frame inside a value is followed by more of that value.
+ * - A response needs the correlation id of a pending request that was captured before it, a body that decodes and names the requested
+ *   resources, and after it either nothing or the next response. A frame inside a value is followed by more of that value.
  *
  * Skipped bytes are reported (`frames-skipped`).
  */
@@ -191,7 +192,8 @@ export class ResponseFinder extends FrameFinder {
     if (size < 4 || size > this.maxBytes) return Verdict.no;
     const correlationId = int32(bytes, offset + 4);
     const { pending } = this.#sent;
-    if (!pending.hasId(correlationId)) return Verdict.no;
+    const oldest = pending.oldestWithId(correlationId);
+    if (oldest === null || isLater(oldest.first, buffer.packetAt(offset))) return Verdict.no;
     const end = offset + 4 + size;
     if (end > buffer.end) {
       if (!isFinal && size <= MAX_AWAITED_BYTES) return Verdict.later;

@@ -84,7 +84,15 @@ export class SeekBuffer {
 
   /** Whether a segment begins at `offset`. True at the end of the buffer, where the next segment will begin. */
   isMark(offset: number): boolean {
-    if (offset === this.end) return true;
+    return offset === this.end || this.marks[this.#firstMarkFrom(offset)]?.offset === offset;
+  }
+
+  /** The packet that had the byte at `offset`. */
+  packetAt(offset: number): PacketPosition {
+    return (this.marks[this.#firstMarkFrom(offset + 1) - 1] as Mark).position;
+  }
+
+  #firstMarkFrom(offset: number): number {
     let low = 0;
     let high = this.marks.length;
     while (low < high) {
@@ -92,7 +100,7 @@ export class SeekBuffer {
       if ((this.marks[middle] as Mark).offset < offset) low = middle + 1;
       else high = middle;
     }
-    return this.marks[low]?.offset === offset;
+    return low;
   }
 
   /** Resets the search position, so that another finder starts from the beginning. */

@@ -346,6 +346,12 @@ const middles: Row[] = [
     told: ['server frames-skipped 3 16'],
   },
   {
+    title: 'from bytes that look like the answer to a later request',
+    steps: [server(noise(100)), server(described(1, 'a')), client(describe(1, 'a')), server(described(1, 'a'))],
+    exchanges: ['1 complete 3-3/4-4'],
+    told: [`server frames-skipped 4 ${100 + described(1, 'a').length}`],
+  },
+  {
     title: 'with a gap before anything is known',
     steps: [server(noise(100)), serverGap(50), server(noise(100)), client(describe(1, 'a')), server(described(1, 'a'))],
     exchanges: ['1 complete 4-4/5-5'],
