@@ -199,6 +199,8 @@ function parseVersion(text = ''): Versions {
 
 function versionsOf(software: Software): Versions {
   const { name, version } = software;
+  // Up to 1.46.3, sarama sends the version of the application (version.go), which can look like any of its own.
+  if (name === 'sarama') return ANY_VERSION;
   if (isLibrdkafka(software)) {
     // Other bindings number their releases independently of librdkafka.
     const isInStep = /^(librdkafka|confluent-kafka-(python|go|dotnet))$/.test(name);
