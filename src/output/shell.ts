@@ -1,9 +1,10 @@
 import { IS_WINDOWS } from '../base/platform/is-windows.ts';
-import { nonBreaking } from '../base/text/no-break.ts';
+import { nonBreaking, unwrapped } from '../base/text/no-break.ts';
 
 // Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No argument may inject a
 // command in sh, fish, PowerShell or cmd.exe, and these shells have no escape character in common.
 
+const PLACEHOLDER = 'NAME';
 /** zsh expands a leading `=`, and PowerShell a leading `@`. */
 const NEEDS_NO_QUOTES = /^[\w./+-][\w@+=:,./-]*$/;
 /** PowerShell also treats typographic quotes as quotes (about_Quoting_Rules). bash expands `!`, and cmd.exe `%`. */
@@ -30,8 +31,10 @@ export function commandText(words: readonly string[], isWindows = IS_WINDOWS): s
   const quoted = isWindows ? quotedForWindows : quotedForUnix;
   let text = '';
   for (const [at, word] of words.entries()) {
+    // A no-break space would be printed as an ordinary one.
+    const shown = word === unwrapped(word) ? quoted(word) : PLACEHOLDER;
     const isValue = /^-[\w-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-');
-    text += isValue ? nonBreaking(` ${quoted(word)}`) : ` ${nonBreaking(quoted(word))}`;
+    text += isValue ? nonBreaking(` ${shown}`) : ` ${nonBreaking(shown)}`;
   }
   return text.slice(1);
 }
@@ -39,11 +42,11 @@ export function commandText(words: readonly string[], isWindows = IS_WINDOWS): s
 /** PowerShell reads words with commas as an array, which npm's launcher passes on with spaces instead. It also splits `-a.b` into `-a` and `.b`. */
 function quotedForWindows(word: string): string {
   if (NEEDS_NO_QUOTES.test(word) && !/,|^-.*[.:]/.test(word)) return word;
-  return UNQUOTABLE_ON_WINDOWS.test(word) ? 'NAME' : `"${word}"`;
+  return UNQUOTABLE_ON_WINDOWS.test(word) ? PLACEHOLDER : `"${word}"`;
 }
 
 function quotedForUnix(word: string): string {
   if (NEEDS_NO_QUOTES.test(word)) return word;
   if (!ACTIVE_IN_DOUBLE_QUOTES.test(word)) return `"${word}"`;
-  return !ACTIVE_IN_SINGLE_QUOTES.test(word) || USER_REGEX.test(word) ? `'${word}'` : 'NAME';
+  return !ACTIVE_IN_SINGLE_QUOTES.test(word) || USER_REGEX.test(word) ? `'${word}'` : PLACEHOLDER;
 }

@@ -42,7 +42,8 @@ test('a name from a capture has no character that cmd.exe acts on, but for the a
 });
 
 test('a file name that no quotes can hold in every shell becomes a placeholder', (t) => {
-  for (const name of ["a';$(echo x);#.pcap", 'a"&echo x&.pcap', '%PATH%.pcap', 'a\nb', 'a’;$x.pcap']) t.is(commandText([name]), 'NAME');
+  for (const name of ["a';$(echo x);#.pcap", 'a"&echo x&.pcap', '%PATH%.pcap', 'a\nb', 'a’;$x.pcap', 'node\u00a01.pcap'])
+    t.is(commandText([name]), 'NAME');
 });
 
 test('no line of a wrapped command begins with the value of an option, and no word is cut', (t) => {
