@@ -53,7 +53,22 @@ test('a kind and a name may follow the capture, or go with a pipe', async (t) =>
   t.regex(alone.stderr, /give the kind too: describe topic invoices/);
 });
 
-for (const name of ['a,b', 'a*', '/a/', ' a', 'a b', "it's $(a)", 'tcp', 'summary', 'topic', '007', 'größe']) {
+for (const name of [
+  'a,b',
+  'a*',
+  '/a/',
+  ' a',
+  'a b',
+  "it's $(a)",
+  'tcp',
+  'summary',
+  'topic',
+  '007',
+  'größe',
+  'market.cap',
+  'logs.zip',
+  'flows.pcap',
+]) {
   test.serial(`the name ${JSON.stringify(name)} after a kind is exact`, async (t) => {
     const script = [name, 'a', 'b', 'ab'].map((each, at) => ({ ...describe(at, `group:${each}`, CONFIGS), clientId: each }));
     const file = scratchFile(t, 'a.pcap', captureOf({ script }));
@@ -61,6 +76,11 @@ for (const name of ['a,b', 'a*', '/a/', ' a', 'a b', "it's $(a)", 'tcp', 'summar
     t.true((await pageOf(['client', name], file)).startsWith(`Client ${JSON.stringify(name)} on`));
   });
 }
+
+test.serial('a name that looks like a file may be joined to its kind', async (t) => {
+  const file = scratchFile(t, 'a.pcap', captureOf({ script: [describe(0, 'topic:market.cap', CONFIGS)] }));
+  t.regex(await pageOf(['topic/market.cap'], file), /^Topic "market\.cap"/);
+});
 
 const files: readonly (readonly string[])[] = [
   ['none.pcap'],
