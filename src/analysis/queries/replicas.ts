@@ -58,12 +58,13 @@ export class ReplicaQuery {
   reassignmentOf(partition: Partition): Reassignment | null {
     const reassignment = this.#reassignments.get(partition);
     if (!reassignment?.target) return null;
-    const { origin, target, adding } = reassignment;
+    const { origin, target, adding, isRemoving } = reassignment;
     const listing = this.#details.listings.get(origin.server, 'latest');
     if (listing && isAfter(listing.first, origin.last)) return null;
     const { replicas, isr, stateTime } = this.#leaders.members(partition);
     const hasTarget = replicas?.length === target.length && target.every((nodeId) => replicas.includes(nodeId));
-    const isReached = hasTarget && (adding ?? target).every((nodeId) => isr?.includes(nodeId));
+    // The old replicas are removed last (KIP-455), and a new one may have left the ISR since then.
+    const isReached = hasTarget && (isRemoving || (adding ?? target).every((nodeId) => isr?.includes(nodeId)));
     // A new order of the same replicas takes effect at once.
     return isReached && (adding?.length === 0 || !isOlder(stateTime, origin)) ? null : reassignment;
   }

@@ -148,6 +148,13 @@ const rowCases: [string, string[], 'broker' | 'replica', ScriptedConnection[], o
     [{ broker: 3, isAdding: false }],
   ],
   [
+    'a reassignment has ended although its new replica is out of sync',
+    ORDERS,
+    'replica',
+    [shop(onBrokers(0, 1, 2), reassigns, ordersMetadata(9, { replicaNodes: [1, 3], isrNodes: [1] }))],
+    [{ broker: 3, isAdding: false, isInSync: false }],
+  ],
+  [
     'a reassignment ends when it is no longer listed',
     ORDERS,
     'replica',
@@ -190,6 +197,7 @@ const disks = [
   { errorCode: 0, logDir: '/a', totalBytes: 9e9, usableBytes: 2e6, topics: [] },
   { errorCode: 56, logDir: '/b', totalBytes: -1, usableBytes: -1, topics: [] },
 ];
+const unlimitedDisk = { errorCode: 0, logDir: '/efs', totalBytes: 2n ** 63n - 1n, usableBytes: 2n ** 63n - 1n, topics: [] };
 const throttles = [
   describe(2, 'topic:orders', [
     { key: 'leader.replication.throttled.replicas', value: '0:1', source: 1 },
@@ -267,6 +275,12 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     broker(1),
     [shop(ordersMetadata(0), exchange(1, 'DescribeLogDirs', 4, { topics: null }, { ...OK, results: disks }))],
     /\/b KAFKA_STORAGE_ERROR - - - .* \/a - 0 B 9\.0 GB 2\.0 MB/,
+  ],
+  [
+    'a volume whose size overflowed',
+    broker(1),
+    [shop(ordersMetadata(0), exchange(1, 'DescribeLogDirs', 4, { topics: null }, { ...OK, results: [...disks, unlimitedDisk] }))],
+    /\/efs - 0 B - -/,
   ],
   [
     'the throttles of a reassignment',
@@ -377,6 +391,20 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
       ),
     ],
     /lag of 1 is only 1 transaction marker/,
+  ],
+  [
+    'more markers than are kept',
+    BILLING,
+    [
+      consumerConnection(
+        member,
+        reads(1, 0, 0, 600, {
+          records: Array.from({ length: 600 }, (_, offset) => batch(1, { offset, attributes: offset % 2 ? 0x30 : 0x10 })),
+        }),
+        commits(2, 0),
+      ),
+    ],
+    /lag of 600 includes at least 256 transaction markers/,
   ],
   [
     'where a reader began whose fetch offset preceded the capture',

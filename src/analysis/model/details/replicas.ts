@@ -127,6 +127,8 @@ export interface Reassignment extends PartitionEvent {
   readonly target: readonly number[] | null;
   /** Null if the earlier replicas aren't known. */
   readonly adding: readonly number[] | null;
+  /** It is known to remove a replica. */
+  readonly isRemoving: boolean;
 }
 
 export class ReplicaDetails extends PerClusterStore {

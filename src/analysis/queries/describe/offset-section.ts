@@ -99,7 +99,7 @@ export function offsetSection(
           clients === null ? 'group' : 'client',
         ),
         markers > 0 &&
-          message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes'} ${say.counted(markers, 'transaction marker')}, which no application receives`,
+          message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes at least'} ${say.counted(markers, 'transaction marker')}, which no application receives`,
         !isShared &&
           all.every(({ position }) => position === undefined) &&
           rows.some(({ lastRecord }) => lastRecord !== null) &&

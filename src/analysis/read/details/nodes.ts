@@ -10,10 +10,12 @@ import type { Reader } from '../reader.ts';
 /** `EndpointType.CONTROLLER` (KIP-919) */
 const CONTROLLERS = 2;
 
+/** A size is -1 after an error, and the largest int64 if it overflowed, as on EFS (`ReplicaManager.adjustForLargeFileSystems`). */
+const known = (bytes = -1) => (bytes < 0 || bytes >= 2 ** 63 ? null : bytes);
+
 /** Reads which brokers a cluster lists, and their disks. */
 export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Reader {
   const timeOf = ({ first, last }: Origin) => (scope.overlaps(first, null) ? last : null);
-  const known = (bytes = -1) => (bytes < 0 ? null : bytes);
   return {
     readsMalformed: true,
 

@@ -53,7 +53,9 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
         for (const { partitionIndex: partition, replicas: target } of partitions) {
           const before = topics.partition(topic, partition, origin.server)?.replicas ?? [];
           const adding = target && before.length > 0 ? target.filter((nodeId) => !before.includes(nodeId)) : null;
-          if (errors.get(topic, partition) === 0) replicas.reassigned({ origin, topic, partition, target: target && [...target], adding });
+          const isRemoving = before.some((nodeId) => target?.includes(nodeId) === false);
+          if (errors.get(topic, partition) === 0)
+            replicas.reassigned({ origin, topic, partition, target: target && [...target], adding, isRemoving });
         }
       }
     },
@@ -63,7 +65,8 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
       if (request === null || response?.errorCode !== 0 || !scope.overlaps(origin.first, null)) return;
       if (request.topics === null) replicas.listings.set(origin.server, 'latest', origin);
       for (const { name: topic, partitionIndexes } of request.topics ?? [])
-        for (const partition of partitionIndexes) replicas.reassigned({ origin, topic, partition, target: null, adding: null });
+        for (const partition of partitionIndexes)
+          replicas.reassigned({ origin, topic, partition, target: null, adding: null, isRemoving: false });
       for (const { name: topic, partitions } of response.topics) {
         for (const { partitionIndex: partition, replicas: all, addingReplicas, removingReplicas } of partitions) {
           const removing = new Set(removingReplicas);
@@ -73,6 +76,7 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
             partition,
             target: all.filter((nodeId) => !removing.has(nodeId)),
             adding: [...addingReplicas],
+            isRemoving: removing.size > 0,
           });
         }
       }
