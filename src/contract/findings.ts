@@ -41,6 +41,7 @@ export const findingCodes = [
   'fetch-busy-loop',
   'fetch-sessions-lost',
   'fetching-stopped',
+  'follower-slow',
   'given-up',
   'group-started-over',
   'group-unsettled',

@@ -20,6 +20,7 @@ import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';
 import { Clients } from './clients.ts';
 import { Configs } from './configs.ts';
+import { Confirmations } from './confirmations.ts';
 import { Connections } from './connections.ts';
 import { Errors } from './errors.ts';
 import { ExclusiveIds } from './exclusive-ids.ts';
@@ -63,6 +64,7 @@ export class Cluster {
   readonly profiles = new Profiles(this.limits);
   readonly topics = new Topics(this.limits, this.brokers);
   readonly servers = new Servers(this.limits, this.brokers);
+  readonly confirmations = new Confirmations(this.limits);
   readonly connections = new Connections(this.limits);
   readonly network = new Network();
   readonly bootstraps = new Bootstraps(this.limits, this.brokers);

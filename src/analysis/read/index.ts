@@ -11,6 +11,7 @@ import { admin } from './admin.ts';
 import { bootstraps, offers } from './bootstraps.ts';
 import { commits } from './commits.ts';
 import { describedConfigs, writtenConfigs } from './configs.ts';
+import { confirmations } from './confirmations.ts';
 import { connections } from './connections.ts';
 import { lookups } from './dns.ts';
 import { errors } from './errors.ts';
@@ -38,6 +39,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   partitionStates,
   replication,
   followerFetches,
+  confirmations,
   metadataLog,
   offers,
   bootstraps,

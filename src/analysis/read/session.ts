@@ -8,6 +8,7 @@ import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { TransitTime } from '../../pipeline/tcp/connection-facts.ts';
 import { readSaslToken } from '../../protocol/decode/sasl.ts';
 import type { Clients } from '../model/clients.ts';
+import type { ReplicationLink } from '../model/confirmations.ts';
 import type { Unanswered } from '../model/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import type { ConnectionUse } from '../model/network.ts';
@@ -45,6 +46,9 @@ export class Session {
   /** Both are set at the connection's first call. */
   use: ConnectionUse | null = null;
   transitTime: TransitTime | null = null;
+  /** For a follower: its link, and its latest response if that had records that its next Fetch will confirm. */
+  replicationLink: ReplicationLink | null = null;
+  unconfirmedSince: PacketPosition | null = null;
   /** Nearly always has one entry, but a proxy may forward the requests of several clients. */
   readonly profiled = new Map<Client, ProfiledConnection>();
   #lastProfiled: ProfiledConnection | undefined;

@@ -3,6 +3,7 @@ import { answerOverdue } from './brokers/answer-overdue.ts';
 import { answersSlow } from './brokers/answers-slow.ts';
 import { brokerStopped } from './brokers/broker-stopped.ts';
 import { brokerUnresponsive } from './brokers/broker-unresponsive.ts';
+import { followerSlow } from './brokers/follower-slow.ts';
 import { givenUp } from './brokers/given-up.ts';
 import { isrShrunk } from './brokers/isr-shrunk.ts';
 import { leaderChanged } from './brokers/leader-changed.ts';
@@ -106,6 +107,7 @@ export const rules: readonly Rule[] = [
   logDirOffline,
   isrShrunk,
   leaderChanged,
+  followerSlow,
   answersSlow,
   givenUp,
   answerOverdue,

@@ -213,3 +213,31 @@ test('the TLS server names of an address that refuses connections are one outage
   const found = (await findingsIn(connections)).filter(({ severity }) => severity === 'problem');
   t.like(found, { length: 1, 0: { code: 'broker-stopped', count: 2 } });
 });
+
+const followingUntil4 = connectionFrom(
+  'fetcher',
+  range(5).map((at) => fetch(at, { 'orders-0': { fetchOffset: 0 } }, {}, { fields: { replicaId: 3, maxWaitMs: 500 } })),
+  { closedBy: 'client', closedAt: 4.5 },
+);
+const slowWrites = (from: number) =>
+  connectionFrom(
+    'shop',
+    range(5).map((n) => ({ ...write(from + 6 * n), takes: 5.5 })),
+  );
+
+// biome-ignore format: a table
+const isrExits: readonly (readonly [about: string, connections: readonly ScriptedConnection[], expected: readonly string[]])[] = [
+  ['before it stopped fetching delays no write', [leftIsr(3), slowWrites(5)], ['problem 5 responses from broker 1 came up to 5.5 s late', 'notice Broker 3 left the ISR and stopped replicating']],
+  ['after it stopped fetching delays only the writes until then', [leftIsr(10), slowWrites(5)], ['problem Broker 3 stopped replicating from its leader', 'notice 1 response came 5.5 s late while broker 3 did not replicate', 'notice 4 responses from broker 1 came up to 5.5 s late']],
+  ['while nobody wrote is a notice', [leftIsr(10)], ['notice Broker 3 stopped replicating from its leader']],
+];
+
+for (const [about, connections, expected] of isrExits) {
+  test(`a follower that left the ISR ${about}`, async (t) => {
+    const found = await findingsIn([monitor, followingUntil4, ...connections]);
+    t.deepEqual(
+      found.filter(({ code }) => code !== 'isr-shrunk').map(({ severity, title }) => `${severity} ${title}`),
+      expected,
+    );
+  });
+}

@@ -1,4 +1,5 @@
 import { connectionFrom, exchange, ordersMetadata, unanswered } from '../cluster-lab.ts';
+import { range } from '../group-lab.ts';
 import { describe, type ScriptedConnection } from '../lab.ts';
 import { batch, fetch, idOf, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
@@ -52,6 +53,25 @@ const follower = (times: number[], more: Partial<ScriptedConnection> = { closedB
   );
 const steadily = Array.from({ length: 30 }, (_, index) => 2 * index + 1);
 const heldBack = connectionFrom('shop', [write(1), write(6, 10)]);
+/** Broker `nodeId` gets a record every two seconds, and confirms it with its next Fetch after `delay` seconds. */
+const confirming = (nodeId: number, delay: number, { committed = 0, rounds = 10 } = {}) =>
+  connectionFrom(
+    `broker-${nodeId}-fetcher-0`,
+    range(rounds).map((offset) =>
+      fetch(
+        2 * offset + delay,
+        { 'orders-0': { fetchOffset: offset } },
+        { 'orders-0': { highWatermark: offset + committed, records: [batch(1, { offset })] } },
+        { takes: 2 - delay, fields: { replicaId: nodeId, maxWaitMs: 2000 } },
+      ),
+    ),
+    { client: `10.0.0.${nodeId}:50000`, closedBy: null },
+  );
+const writing = (takes: number) =>
+  connectionFrom(
+    'shop',
+    range(6).map((n) => write(2 + 3 * n, takes)),
+  );
 const waiting = [describe(1, 'topic:orders', []), unanswered(describe(2, 'topic:orders', []))];
 const minIsr = (value: string) =>
   connectionFrom('ops', [ordersMetadata(0), describe(1, 'topic:orders', [{ key: 'min.insync.replicas', value }])]);
@@ -102,6 +122,42 @@ export const brokerScenes: readonly Scene[] = [
     trigger: [monitor, ...closedAt(10), refusedAt(12), registration],
     script: /^problem: .* 1 connection attempt failed\.$/,
     nearMiss: [monitor, registration],
+  },
+  {
+    code: 'follower-slow',
+    about: 'beside a fast one, unlike followers that are equally slow',
+    trigger: [monitor, confirming(2, 0.005), confirming(3, 0.4), writing(0.5)],
+    script:
+      /^problem: Writes with acks=all waited for broker 3, .* \| Broker 3 \(10.0.0.3\) confirmed records 400 ms after broker 1 sent them .* Broker 2 took 5 ms.* of "shop"\. Those Produce requests took 500 ms/,
+    nearMiss: [monitor, confirming(2, 0.3), confirming(3, 0.4), writing(0.5)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'explains late writes despite a late response of another API, unlike a follower outside the ISR',
+    trigger: [
+      monitor,
+      confirming(2, 0.005),
+      confirming(3, 0.9),
+      writing(1.5),
+      connectionFrom('ui', [describe(5, 'topic:orders', [], { takes: 2 })]),
+    ],
+    script: /^problem: Writes with acks=all waited for broker 3/,
+    also: ['answers-slow'],
+    nearMiss: [monitor, confirming(2, 0.005), confirming(3, 0.9, { committed: 1 }), writing(1.5)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'as far away as another region is a notice, unlike one that is slow for a few seconds',
+    trigger: [monitor, confirming(2, 0.005), confirming(3, 0.15), writing(0.2)],
+    script: /^notice: Writes with acks=all waited for broker 3/,
+    nearMiss: [monitor, confirming(2, 0.005), confirming(3, 0.15, { rounds: 6 }), writing(0.2)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'is the only one, unlike one for which no write waited',
+    trigger: [monitor, confirming(3, 0.4), writing(0.5)],
+    script: /^problem: Writes with acks=all waited for broker 3/,
+    nearMiss: [monitor, confirming(3, 0.4), writing(0.01)],
   },
   {
     code: 'given-up',

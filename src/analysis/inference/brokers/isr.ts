@@ -1,13 +1,13 @@
-import { countWhile, interned, maxOf } from '../../../base/collections.ts';
+import { countWhile, indexed, interned, maxOf } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
+import { compareTimes, elapsed, isAfter } from '../../../origin/instants.ts';
 import type { Client, Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, brokerAt, brokerCount, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
-import { partitionHistories } from '../../entities/replicas.ts';
+import { knownPartitions, partitionHistories } from '../../entities/replicas.ts';
 import { flowsByClient, type Partition, type Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { ListedState, PartitionState } from '../../model/topics.ts';
@@ -135,4 +135,35 @@ export function isrExits(cluster: Cluster, server: Server, first: Instant, last:
   const own = brokerAt(cluster, server).nodeId;
   const all = own === null ? [] : outOfSyncPeriodsWithin(cluster, server, interval(first, last, 0, PROPAGATION_MILLIS));
   return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
+}
+
+const periodsByBroker = derived((cluster) => indexed(outOfSyncPeriods(cluster), ({ broker }) => broker));
+
+/** The number of listed partitions of which each broker holds a replica. */
+const replicasHeld = derived((cluster) => {
+  const counts = new Map<Broker, number>();
+  for (const { topic, index } of knownPartitions(cluster, 'all')) {
+    const state = topic.stateOf(index);
+    for (const broker of state?.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) ?? [])
+      counts.set(broker, (counts.get(broker) ?? 0) + 1);
+  }
+  return counts;
+});
+
+/**
+ * For a broker that stopped replicating at `stopped`: when it was first seen to have left most of its ISRs, which may be before it stopped.
+ * Null if the capture doesn't show that. Clients list each partition at another time, so the first sign counts.
+ */
+export function exitFromMostIsrs(cluster: Cluster, broker: Broker, stopped: Instant): PacketPosition | null {
+  const lasting = (periodsByBroker(cluster).get(broker) ?? []).filter(
+    ({ lastSeen, back }) => elapsed(lastSeen, stopped) < PROPAGATION_MILLIS && !(elapsed(back, stopped) > 0),
+  );
+  // A partition's later periods belong to later outages.
+  const periods = Array.from(indexed(lasting, ({ partition }) => partition).values(), ([first]) => first);
+  if (periods.length === 0 || 2 * periods.length <= (replicasHeld(cluster).get(broker) ?? 0)) return null;
+  // A partition that was under-replicated while most others were still listed as in sync is not part of this exit.
+  const lastInSync = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));
+  const mostInSync = lastInSync[periods.length >> 1];
+  const exits = periods.map(({ state }) => state.since).filter((since) => mostInSync === undefined || isAfter(since, mostInSync));
+  return exits.sort(compareTimes)[0] ?? null;
 }

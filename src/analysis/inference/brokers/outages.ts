@@ -1,4 +1,4 @@
-import { indexed, lastWhere } from '../../../base/collections.ts';
+import { indexed, interned, lastWhere } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
@@ -15,7 +15,7 @@ import { lacksPackets, wouldShow, wouldShowResponse } from '../coverage.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { stalls } from '../network/paths.ts';
 import { coveredWaits, freezes } from './freezes.ts';
-import { hasFollowers, outOfSyncPeriodsWithin } from './isr.ts';
+import { exitFromMostIsrs, hasFollowers, outOfSyncPeriodsWithin } from './isr.ts';
 import { isNotAccepted, isSilent, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { type Wait, waits } from './waits.ts';
 
@@ -34,6 +34,9 @@ import { type Wait, waits } from './waits.ts';
 // |   - only one connection waits, or only requests that need the whole ISR   | unproven             |                  |
 // |   - it can't be decoded, as under TLS (silent-servers.ts judges by TCP)   | unproven             | signs()          |
 // | A broker asks the controller for a controlled shutdown                    | shutdown             | addShutdowns     |
+// | A follower closes its connection, and leaves the ISR                      |                      | silentFollowers  |
+// |   - before that                                                           | shutdown             |                  |
+// |   - after that                                                            | stopped              |                  |
 // | A follower stops fetching, its leader holds back acks=all for 4 s, and    |                      | silentFollowers  |
 // |   - the follower closed its connection                                    | stopped              |                  |
 // |   - the connection stays open                                             | unresponsive         |                  |
@@ -236,7 +239,10 @@ function addShutdowns(all: Outage[], cluster: Cluster): void {
   }
 }
 
-/** Infers outages from followers that stopped fetching just before their leaders began to delay requests that need the whole ISR. */
+/**
+ * Infers outages from followers that stopped fetching: around the time they left the ISR, or just before their leaders began to delay
+ * requests that need the whole ISR. A `known` shutdown of such a follower is moved back to its exit from the ISR.
+ */
 function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator<Outage> {
   const held = coveredWaits(cluster).filter(
     (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(cluster, wait) && !outageDelaying(cluster, known, wait),
@@ -263,9 +269,20 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
       .get(lastFetch.endpoint)
       ?.some(({ origin, millis }) => origin.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
     const millis = elapsed(outage.first, to ?? cluster.capture.end);
+    if (!(millis >= SILENCE_MILLIS) || isWaiting) continue;
+    const exit = isrExitOf(cluster, outage);
+    const untilExitMillis = elapsed(outage.first, exit);
+    if (hasClosed && exit !== null && untilExitMillis > -SHUTDOWN_MILLIS && untilExitMillis < ISR_MILLIS) {
+      // In a controlled shutdown a broker stops fetching first, and closes its listeners last.
+      const closing = known.findLast(interval(outage.first, outage.first, 0, SHUTDOWN_MILLIS), isOwn);
+      if (closing === undefined) yield untilExitMillis < 0 ? { ...outage, kind: 'shutdown', first: exit } : outage;
+      else if (closing.kind === 'shutdown' && isAfter(closing.first, exit)) closing.first = exit;
+      continue;
+    }
+    const inIsrMillis = Math.min(millis, ISR_MILLIS, exit === null ? ISR_MILLIS : untilExitMillis);
     const own = heldByCluster.get(clusterIdOf(cluster, lastFetch.server)) ?? [];
-    const wait = lastWhere(own, ({ origin }) => elapsed(outage.first, origin.first) < Math.min(millis, ISR_MILLIS));
-    if (millis >= SILENCE_MILLIS && !isWaiting && wait !== undefined && isDelayedBy(cluster, outage, wait)) yield outage;
+    const wait = lastWhere(own, ({ origin }) => elapsed(outage.first, origin.first) < inIsrMillis);
+    if (wait !== undefined && isDelayedBy(cluster, outage, wait)) yield outage;
   }
 }
 
@@ -325,7 +342,17 @@ function isDelayedBy(cluster: Cluster, outage: Outage, { origin, needsIsr, until
   if (![first, processingStart].some((at) => isDuring(cluster, outage, server, at))) return false;
   if (outage.servers.includes(server)) return true;
   // A controlled shutdown first removes the broker from every ISR, so it delays no leader.
-  return needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS && hasFollowers(cluster, origin) !== false;
+  if (!needsIsr || outage.kind === 'shutdown' || !(elapsed(outage.first, first) < ISR_MILLIS)) return false;
+  const exit = isrExitOf(cluster, outage);
+  const hadLeftIsr = elapsed(exit, outage.first) > 0 || elapsed(exit, first) > 0;
+  return !hadLeftIsr && hasFollowers(cluster, origin) !== false;
+}
+
+const isrExits = derived(() => new Map<Outage, PacketPosition | null>());
+
+/** When the broker of an outage was first seen outside the ISR. From then on no write waits for it. */
+function isrExitOf(cluster: Cluster, outage: Outage): PacketPosition | null {
+  return interned(isrExits(cluster), outage, () => exitFromMostIsrs(cluster, brokerOf(cluster, outage), outage.first));
 }
 
 /** False only if the broker is known to hold no replica of the topic. */

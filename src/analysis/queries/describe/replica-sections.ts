@@ -8,6 +8,7 @@ import type { Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { leaderMoves } from '../../inference/brokers/leader-moves.ts';
 import { pathKey, paths } from '../../inference/network/paths.ts';
+import { SLOW_FOLLOWER_MILLIS } from '../../model/confirmations.ts';
 import { delayOf, involves, type Replica } from '../replicas.ts';
 import { configsOf, type LastValue, lastValuesOf } from './last-values.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -18,8 +19,6 @@ const DELAY_NOTE = plain(
   `"delay" is the median time from a Produce to the follower's Fetch that confirms it, counted from its first Fetch at each leader; ` +
     'acks=all waits for every follower that is in sync',
 );
-/** A follower in the same region confirms a batch within a few milliseconds. */
-const SLOW_FOLLOWER_MILLIS = 100;
 
 /** The columns for a row of replicas that have one follower and one leader. */
 function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs']): Column<NonEmpty<Replica>>[] {

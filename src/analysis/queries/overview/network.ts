@@ -1,9 +1,11 @@
-import { grouped, sumOf } from '../../../base/collections.ts';
-import { many } from '../../../base/text/quantities.ts';
+import { grouped, maxOf, sumOf } from '../../../base/collections.ts';
+import { durationText, many } from '../../../base/text/quantities.ts';
 import type { Chart, Lane } from '../../../contract/overview.ts';
 import { faultNames } from '../../../contract/path-row.ts';
+import { elapsed } from '../../../origin/instants.ts';
 import type { Subject } from '../../findings/rule.ts';
 import { serverSilences } from '../../inference/brokers/silent-servers.ts';
+import { hasSlowNetwork, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
 import { faultKinds, type PathFault, pathFaults } from '../../inference/network/path-faults.ts';
 import { bothWays, pathKey, paths } from '../../inference/network/paths.ts';
 import { chosenPaths } from '../paths.ts';
@@ -12,11 +14,13 @@ import { band, flattened } from './bands.ts';
 import type { OverviewContext } from './context.ts';
 
 const NETWORK_LANES = 5;
+/** Longer than within any one region. */
+const LONG_ROUND_TRIP_MILLIS = 100;
 /** The minimum width of a band, as a share of the axis. A reset has no duration, but must still be visible. */
 const MIN_BAND_SHARE = 0.005;
 
 /**
- * A lane for each client host with a network fault, the most severe first; without faults, one lane for all hosts. Only the faults in
+ * A lane for each client host with a network fault, or follower with a slow network, the most severe first; without faults, one lane for all hosts. Only the faults in
  * `harmful`, and silent servers, are drawn red.
  */
 export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subject>): Lane[] {
@@ -30,7 +34,10 @@ export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subj
   const silences = serverSilences(context.cluster)
     .flat()
     .map((stall) => ({ ...stall, path: paths(context.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
-  const layers = [...faults, ...silences].flatMap(({ path, first, millis, text, isHarmful }) => {
+  const followers = slowFollowers(context.cluster)
+    .filter(hasSlowNetwork)
+    .map((each) => ({ ...each, millis: elapsed(each.first, each.last), text: followerText(each), isHarmful: harmful.has(each.broker) }));
+  const layers = [...faults, ...silences, ...followers].flatMap(({ path, first, millis, text, isHarmful }) => {
     const from = millisOf(first) ?? start;
     const to = from + Math.max(millis || 0, MIN_BAND_SHARE * (end - start));
     const isShown = path && chosen.has(path) && from < end && to > start;
@@ -38,7 +45,9 @@ export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subj
   });
   if (layers.length === 0) {
     const seesBothDirections = [...chosen].some(({ toServer, toClient }) => toServer.isSeen && toClient.isSeen);
-    return seesBothDirections ? [{ name: 'network', subject: 'others', detail: '', bands: [ground] }] : [];
+    const longest = maxOf([...chosen], ({ rttMillis }) => rttMillis ?? 0);
+    const text = longest < LONG_ROUND_TRIP_MILLIS ? ground.text : `no loss or stall seen; round trip up to ${durationText(longest)}`;
+    return seesBothDirections ? [{ name: 'network', subject: 'others', detail: '', bands: [{ ...ground, text }] }] : [];
   }
   const hosts = grouped(layers, ({ path }) => path.host);
   return context.take(hosts, NETWORK_LANES, 'network lane').map((own) => {
@@ -46,6 +55,14 @@ export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subj
     const mostSevereLast = own.map(({ layer }) => layer).reverse();
     return { ...context.label('host', own[0].path.host), detail: `↔ ${[...servers].join(', ')}`, bands: flattened(mostSevereLast, ground) };
   });
+}
+
+function followerText(slow: SlowFollower): string {
+  const paces = [slow, ...slow.others.slice(0, 1)].map(({ broker, delayMillis, path }) => {
+    const roundTrip = typeof path?.rttMillis === 'number' ? `round trip ${durationText(path.rttMillis)}, ` : '';
+    return `follower ${broker.nodeId}: ${roundTrip}confirms after ${durationText(delayMillis)}`;
+  });
+  return paces.join('; ');
 }
 
 function faultText({ kind, episodes, paths }: PathFault): string {

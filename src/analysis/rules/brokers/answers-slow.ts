@@ -6,12 +6,13 @@ import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { Server } from '../../../origin/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { type Broker, mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hasFollowers } from '../../inference/brokers/isr.ts';
 import { brokerOf, type Outage, outageAt, waitsByCause } from '../../inference/brokers/outages.ts';
+import { waitsByFollower } from '../../inference/brokers/slow-followers.ts';
 import { type Wait, waitsByFault } from '../../inference/brokers/waits.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { networkCauses, type PathFault } from '../../inference/network/path-faults.ts';
@@ -55,7 +56,7 @@ export const answersSlow: Rule = {
       "If only offset commits and Produce requests with acks=all are late, check the followers. Otherwise check this broker's disks, " +
       'CPU and request queue.',
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', ...networkCauses],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', 'follower-slow', ...networkCauses],
   *find(cluster) {
     for (const [fault, all] of waitsByFault(cluster)) {
       const group = all.filter(isLate);
@@ -68,8 +69,7 @@ export const answersSlow: Rule = {
       const group = all.filter((each) => isLate(each) && counts(each));
       if (!isNonEmpty(group)) continue;
       if (!(cause instanceof Server)) yield delayedByFollower(cluster, cause, group);
-      else if (group.length >= MIN_RESPONSES || group.some(({ millis }) => millis >= TIMEOUT_MILLIS))
-        yield slowServer(cluster, cause, group);
+      else yield* slowServer(cluster, cause, group);
     }
   },
 };
@@ -103,7 +103,14 @@ function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wai
   };
 }
 
-function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Finding {
+/** The responses that waited for a slow follower are a finding of their own, whatever else was late. */
+function* slowServer(cluster: Cluster, server: Server, waits: NonEmpty<Wait>): Generator<Finding> {
+  for (const [follower, group] of waitsByFollower(cluster, waits))
+    if (group.length >= MIN_RESPONSES || group.some(({ millis }) => millis >= TIMEOUT_MILLIS))
+      yield lateResponses(cluster, server, group, follower);
+}
+
+function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, slowFollower: Broker | null): Finding {
   const { words, fields } = describeWaits(cluster, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   const followed = needIsr ? group.map(({ origin }) => hasFollowers(cluster, origin)) : [];
@@ -121,7 +128,9 @@ function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Fi
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,
     subjects: fields.about.clients,
-    explainedBy: [...outageAround(cluster, group), ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+    explainedBy: slowFollower
+      ? [slowFollower]
+      : [...outageAround(cluster, group), ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
   };
 }
 

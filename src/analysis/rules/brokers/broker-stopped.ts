@@ -7,7 +7,7 @@ import { brokerCount, isController, mayBeOneCluster } from '../../entities/broke
 import { lossesOf } from '../../entities/losses.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { brokerOf, ISR_MILLIS, keptResponding, type Outage, outages } from '../../inference/brokers/outages.ts';
+import { brokerOf, ISR_MILLIS, keptResponding, type Outage, outages, waitsByCause } from '../../inference/brokers/outages.ts';
 import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -74,9 +74,14 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
     };
   }
   if (kind === 'shutdown') {
+    const isFollower = stops.length === 0;
     return {
-      title: message`${broker} handed over leaderships and stopped`,
-      text: [message`${listener} redirected clients to other leaders, and then closed all its connections`],
+      title: message`${broker} ${isFollower ? 'left the ISR and stopped replicating' : 'handed over leaderships and stopped'}`,
+      text: [
+        isFollower
+          ? message`${listener} left the ISR while it still fetched as a follower, and then closed its connection`
+          : message`${listener} redirected clients to other leaders, and then closed all its connections`,
+      ],
       probableCause: message`the stop was a controlled shutdown`,
     };
   }
@@ -150,7 +155,9 @@ function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: num
         mayBeOneCluster(cluster, server, outage.seenAt) && !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0,
     );
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
-  const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || mayHaveMissedHandover(cluster, outage);
+  const delayedNobody = outage.stops.length === 0 && !waitsByCause(cluster).has(outage);
+  const mayBePlanned =
+    outage.kind === 'shutdown' || delayedNobody || isUnclear || isServedElsewhere || mayHaveMissedHandover(cluster, outage);
   return (mayBePlanned && (failedAttempts === 0 || brokerCount(cluster) !== 1)) || isController(cluster, outage);
 }
 

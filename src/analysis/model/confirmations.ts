@@ -1,0 +1,60 @@
+import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
+import type { Origin } from '../../origin/origin.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { Store } from './bounded.ts';
+import { originText } from './clients.ts';
+import { CoarseLatency } from './coarse-latency.ts';
+
+// A follower confirms the records of a Fetch response with the offsets in its next Fetch. The time between the two is spent on the network
+// and in the follower, so it does not grow when the leader is slow.
+
+/** A follower in the same region confirms records within a few milliseconds. */
+export const SLOW_FOLLOWER_MILLIS = 100;
+/** This many prompt confirmations in a row end a slow period. */
+const PROMPT_TO_END = 3;
+/** A period with fewer slow confirmations is not kept. One or two may be due to a garbage collection or a lost packet. */
+const MIN_SLOW = 5;
+
+/** A time in which a follower was mostly slow to confirm records. */
+export interface SlowPeriod {
+  readonly link: ReplicationLink;
+  /** The response that was the first to be confirmed slowly, and the Fetch with the last slow confirmation. */
+  readonly first: PacketPosition;
+  last: PacketPosition;
+  readonly delays: CoarseLatency;
+  slowCount: number;
+  promptInRow: number;
+}
+
+/** One follower at one listener of a leader, over all its connections. */
+export interface ReplicationLink {
+  readonly nodeId: number;
+  /** Its first Fetch that returned uncommitted records. */
+  readonly origin: Origin;
+  readonly delays: CoarseLatency;
+  current: SlowPeriod | null;
+}
+
+/** How soon followers confirm the records that their leaders have yet to commit. */
+export class Confirmations extends Store {
+  readonly links = this.map<string, ReplicationLink>('followers', MAX_BROKER_ADDRESSES, ({ origin }) => originText(origin));
+  readonly slowPeriods = this.list<SlowPeriod>('slow periods of followers', MAX_BROKER_ADDRESSES, ({ link }) => originText(link.origin));
+
+  linkOf(nodeId: number, origin: Origin): ReplicationLink {
+    return this.links.ensure(`${nodeId} ${origin.server}`, () => ({ nodeId, origin, delays: new CoarseLatency(), current: null }));
+  }
+
+  confirmed(link: ReplicationLink, sent: PacketPosition, at: PacketPosition, millis: number): void {
+    const isSlow = millis >= SLOW_FOLLOWER_MILLIS;
+    link.delays.add(millis * 1e6);
+    if (isSlow) link.current ??= { link, first: sent, last: at, delays: new CoarseLatency(), slowCount: 0, promptInRow: 0 };
+    const period = link.current;
+    if (period === null) return;
+    period.delays.add(millis * 1e6);
+    if (isSlow) {
+      period.last = at;
+      period.promptInRow = 0;
+      if (++period.slowCount === MIN_SLOW) this.slowPeriods.push(period);
+    } else if (++period.promptInRow === PROMPT_TO_END) link.current = null;
+  }
+}

@@ -1,0 +1,97 @@
+import { indexed, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { type Flow, flowsOf } from '../../entities/topics.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { services } from '../../findings/services.ts';
+import { type FollowerPace, hasSlowNetwork, isLeader, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { ACKS_ALL } from '../../model/traffic.ts';
+
+/** More than the round trip between regions that a stretched cluster accepts by design. */
+const HARMFUL_MILLIS = 250;
+
+export const followerSlow: Rule = {
+  code: 'follower-slow',
+  docs: {
+    title: 'Slow follower',
+    what:
+      'A follower in the ISR took much longer than the others to confirm records, from a Fetch response to its next Fetch. Writes with ' +
+      'acks=all, offset commits and transactions wait for it, often for two such rounds.',
+    causes: ['The network between the follower and its leader is slow.', 'The follower is short of CPU, or its disks are slow.'],
+    routineWhen: 'The follower is in another region by design.',
+    action:
+      "If the TCP round trip is long, check the follower's network. Otherwise check its disks and CPU. A follower stays in the ISR as " +
+      'long as it catches up within replica.lag.time.max.ms.',
+  },
+  causedBy: [...networkCauses],
+  *find(cluster) {
+    for (const periods of indexed(slowFollowers(cluster), ({ broker }) => broker).values()) {
+      const flows = waitingFlows(cluster, periods);
+      if (isNonEmpty(flows)) yield slowFollower(cluster, periods, flows);
+    }
+  },
+};
+
+function slowFollower(cluster: Cluster, periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): Finding {
+  const longest = periods.reduce((one, other) => (elapsed(other.first, other.last) > elapsed(one.first, one.last) ? other : one));
+  const { broker, leader, link, others, delayMillis, path } = longest;
+  const { origin } = link;
+  const leaders = unique(periods, (period) => period.leader);
+  const clients = unique(flows, (flow) => flow.origin.client);
+  const median =
+    flows
+      .map(({ latency }) => latency)
+      .reduce((one, other) => one.joined(other))
+      .percentiles()?.p50 ?? 0;
+  const isNetwork = hasSlowNetwork(longest);
+  return {
+    title: message`writes with acks=all waited for ${say.broker(broker)}, a slow follower in the ISR`,
+    text: [
+      message`${say.broker(broker)} (${say.host(origin.endpoint)}) confirmed records ${say.duration(delayMillis)} after ${say.broker(leader)} sent them (median)${roundTrip(longest)}`,
+      others[0] && message`${say.broker(others[0].broker)} took ${say.duration(others[0].delayMillis)}${roundTrip(others[0])}`,
+      others.length > 1 && message`the other followers took ${say.listed(others.slice(1).map((each) => say.duration(each.delayMillis)))}`,
+      leaders.length > 1 &&
+        message`${say.broker(broker)} was also slow to follow ${say.brokers(leaders.filter((each) => each !== leader))}`,
+      message`this delayed the writes of ${services(cluster, clients)}`,
+      // The median is that of the whole capture, of which the slow periods may be a small part.
+      median >= delayMillis && message`those Produce requests took ${say.duration(median)} (median)`,
+    ],
+    probableCause: isNetwork
+      ? message`the network of ${say.broker(broker)} is slow`
+      : typeof path?.rttMillis === 'number' && message`${say.broker(broker)} is short of CPU or bandwidth, or its disks are slow`,
+    about: { brokers: [broker, ...leaders], clients, topics: unique(flows, ({ topic }) => topic) },
+    count: sumOf(periods, ({ count }) => count),
+    ...spanOf(periods),
+    ...sentBy(origin),
+    evidence: { view: 'lines', apis: [FETCH], host: origin.client.host, server: origin.server },
+    harm: delayMillis >= HARMFUL_MILLIS ? { kind: 'blocked', clients: clients.length, millis: delayMillis } : null,
+    subjects: [broker, origin.client, ...clients],
+  };
+}
+
+function roundTrip({ path }: FollowerPace): Message {
+  return typeof path?.rttMillis === 'number' ? message`, with a TCP round trip of ${say.duration(path.rttMillis)}` : [];
+}
+
+const followedFlows = derived((cluster) =>
+  indexed(
+    flowsOf(cluster).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
+    ({ origin }) => origin.client.nodeId,
+  ),
+);
+
+/** The flows with acks=all to the follower's topics, at its leaders, of which a request took as long as the follower did. */
+function waitingFlows(cluster: Cluster, periods: NonEmpty<SlowFollower>): Flow[] {
+  const topics = unique(followedFlows(cluster).get(periods[0].link.nodeId) ?? [], ({ topic }) => topic);
+  const oneForEachLeader = Array.from(indexed(periods, ({ leader }) => leader).values(), ([first]) => first);
+  const leastMillis = periods.reduce((least, { delayMillis }) => Math.min(least, delayMillis), Number.POSITIVE_INFINITY);
+  return topics
+    .flatMap(({ flows }) => flows)
+    .filter(({ acks, origin }) => acks === ACKS_ALL && oneForEachLeader.some((period) => isLeader(period, origin.server)))
+    .filter(({ latency }) => (latency.percentiles()?.max ?? 0) >= leastMillis)
+    .sort((one, other) => other.requests - one.requests);
+}
