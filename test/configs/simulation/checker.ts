@@ -48,6 +48,9 @@ export function faultsOf(truth: Truth, output: Output): Fault[] {
   return new Checker(truth, output).faults();
 }
 
+/** Whether the output only says less than the capture shows. */
+export const isOmission = ({ kind }: Fault): boolean => /missed|is known|no author/.test(kind);
+
 class Checker {
   readonly #truth: Truth;
   readonly #evidence: Evidence;

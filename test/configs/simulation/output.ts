@@ -32,14 +32,14 @@ export interface ListEntry {
   readonly hasMoreChanges: boolean;
 }
 
-export async function outputOf(capture: string): Promise<Output> {
-  const timeline = await rowsOf('timeline', capture);
-  const description = await rowsOf('describe', capture);
+export async function outputOf(...captures: string[]): Promise<Output> {
+  const timeline = await rowsOf('timeline', captures);
+  const description = await rowsOf('describe', captures);
   return {
     history: timeline.filter((row) => row.type === 'history'),
     changes: timeline.filter((row) => row.type === 'change'),
     lastValues: description.filter((row) => row.type === 'lastValue'),
-    list: closingListOf(await printed(['--no-color', capture], { columns: 400, rows: 50 })),
+    list: closingListOf(await printed(['--no-color', ...captures], { columns: 400, rows: 50 })),
   };
 }
 
@@ -49,8 +49,8 @@ async function printed(args: readonly string[], terminal: Parameters<typeof runI
   return stdout.toString();
 }
 
-async function rowsOf(command: string, capture: string): Promise<(HistoryRow | ChangeRow | LastValueRow)[]> {
-  const lines = (await printed([command, '-f', 'ndjson', capture])).split('\n');
+async function rowsOf(command: string, captures: readonly string[]): Promise<(HistoryRow | ChangeRow | LastValueRow)[]> {
+  const lines = (await printed([command, '-f', 'ndjson', ...captures])).split('\n');
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }
 
