@@ -16,7 +16,13 @@ import {
 import { inMillis, type Synonym } from './synonyms.ts';
 import { isOneBroker } from './values.ts';
 
-/** Why a value may not count; null if nothing suggests that. `otherEntry` looks up the configs of the same resource. */
+/** The key that says whether a KRaft node is a broker, a controller or both. */
+export const ROLES = 'process.roles';
+
+/**
+ * Why a value may not count; null if nothing suggests that. `otherEntry` looks up the configs of the same resource, and may know the
+ * {@link ROLES} of the node that described it.
+ */
 export function caveatOf(resource: Resource, config: Synonym, otherEntry: OtherEntry): string | null {
   if (config.source === DEFAULT_CONFIG) return null;
   const reason = whyIgnored(resource, config, otherEntry);
@@ -57,12 +63,19 @@ const NEEDED_POLICY: ReadonlyMap<string, string> = new Map([
 ]);
 
 function topicCaveat({ key, value, source }: Synonym, otherEntry: OtherEntry): string | null {
-  if (key === 'unclean.leader.election.enable' && source === DYNAMIC_BROKER_CONFIG) return CONTROLLER_DECIDES;
+  if (key === 'unclean.leader.election.enable' && source === DYNAMIC_BROKER_CONFIG) return electionCaveat(otherEntry);
   const needed = source === DYNAMIC_TOPIC_CONFIG && value !== '-1' ? NEEDED_POLICY.get(key) : undefined;
   if (needed === undefined) return null;
   return otherEntry('cleanup.policy')?.value === (needed === 'delete' ? 'compact' : 'delete')
     ? `not used without cleanup.policy=${needed}`
     : null;
+}
+
+/** Of the values for single nodes, a controller reads only its own (`ConfigurationControlManager.currentControllerConfig`). */
+function electionCaveat(otherEntry: OtherEntry): string | null {
+  const roles = listItems(otherEntry(ROLES)?.value ?? '');
+  if (roles.length === 0) return 'counts only if this broker is the controller';
+  return roles.includes('controller') ? null : CONTROLLER_DECIDES;
 }
 
 const CONTROLLER_DECIDES = "the controller's value counts, not this broker's";
@@ -89,7 +102,7 @@ function brokerCaveat(config: Synonym, otherEntry: OtherEntry): string | null {
   // If the key in milliseconds is not set, it has this key's value.
   if (preferred !== undefined && otherEntry(preferred)?.value !== inMillis(config)) return `overridden by ${preferred}`;
   const note = source === STATIC_BROKER_CONFIG || source === DYNAMIC_BROKER_CONFIG ? CONTROLLER_KEYS.get(key) : undefined;
-  return note !== undefined && otherEntry('process.roles')?.value === 'broker' ? note : null;
+  return note !== undefined && otherEntry(ROLES)?.value === 'broker' ? note : null;
 }
 
 const LISTENER_PREFIX = 'listener.name.';

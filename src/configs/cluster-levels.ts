@@ -128,15 +128,39 @@ export class ClusterLevels {
     const brokerKey = this.#shown.brokerKeyOf(resource, key);
     const mayStandIn = !isOneBroker(resource) && !this.isWrittenPerBroker(resource, key);
     for (const brokers of isOneBroker(resource) ? [[resource.name]] : [preferred, this.#brokerNames, [CONTROLLER]]) {
-      const values = brokers.flatMap((broker) => {
-        const found = broker !== CONTROLLER || mayStandIn ? valueIn(this.parents(resource, key, broker), isPast, prefersNew) : null;
-        return found === null ? [] : this.withFileSource(resource, key, broker, { ...found, isSet: false }, isPast);
-      });
+      const usable = brokers.filter((broker) => broker !== CONTROLLER || mayStandIn);
+      const values = usable.flatMap((broker) => this.#inheritedAt(resource, key, broker, isPast, prefersNew) ?? []);
       if (values.length > 0) return values;
     }
     const ofAll =
       mayStandIn && resource.type !== BROKER ? this.level(brokerKey, DYNAMIC_DEFAULT_BROKER_CONFIG, '').at(isPast, prefersNew) : UNSET;
     return ofAll.isSet ? [{ value: ofAll.value, source: DYNAMIC_DEFAULT_BROKER_CONFIG, isSet: false }] : [];
+  }
+
+  /** The value that a resource has without an override, at each broker where that is known. */
+  byBroker(resource: Resource, key: string, isPast: Moment): Map<string, ConfigValue> {
+    const values = new Map<string, ConfigValue>();
+    for (const broker of isOneBroker(resource) ? [resource.name] : this.#brokerNames) {
+      const state = this.#inheritedAt(resource, key, broker, isPast, true);
+      if (state !== null && state.value !== null) values.set(broker, state);
+    }
+    return values;
+  }
+
+  /**
+   * The default that the brokers apply to a topic, preferably that of `server`; null if none has shown it. A CreateTopics response has the
+   * controller's instead, which comes from the controller's own file (`KafkaConfigSchema.resolveEffectiveTopicConfigs`).
+   */
+  defaultOfBrokers(topic: Resource, key: string, server: Server, isPast: Moment): ConfigValue | null {
+    if (fallbackKeys(topic.type, key).length === 0) return null;
+    const values = this.byBroker(topic, key, isPast);
+    const [some = null] = values.values();
+    return values.get(this.brokerOf(topic, { server })) ?? some;
+  }
+
+  #inheritedAt(resource: Resource, key: string, broker: string, isPast: Moment, prefersNew: boolean): ConfigValue | null {
+    const found = valueIn(this.parents(resource, key, broker), isPast, prefersNew);
+    return found && this.withFileSource(resource, key, broker, { ...found, isSet: false }, isPast);
   }
 
   /** A broker calls its `log.retention.ms` a default although the value comes from `log.retention.hours` in its file. */

@@ -34,13 +34,20 @@ export class ConfigSet {
     return this !== other && this.entries.some((entry) => !isSameEntry(entry, other.get(entry.key) ?? entry));
   }
 
-  /** The value in effect. A broker reports null for `log.retention.ms` and `log.roll.ms` while their variants in minutes or hours apply. */
-  effectiveValue({ type }: Resource, { key, value }: ConfigEntry): string | null {
-    if (value !== null || type !== BROKER || !hasUnits(key)) return value;
-    const used = fallbackKeys(BROKER, key)
+  effectiveValue(resource: Resource, entry: ConfigEntry): string | null {
+    return this.inEffect(resource, entry).value;
+  }
+
+  /**
+   * An entry with the value and the source that apply. A broker reports null for `log.retention.ms` and `log.roll.ms` while their variants
+   * in minutes or hours do.
+   */
+  inEffect({ type }: Resource, entry: ConfigEntry): ConfigEntry {
+    if (entry.value !== null || type !== BROKER || !hasUnits(entry.key)) return entry;
+    const used = fallbackKeys(BROKER, entry.key)
       .flatMap((name) => this.get(name) ?? [])
-      .find((entry) => entry.value);
-    return used ? inMillis(used) : null;
+      .find(({ value }) => value);
+    return used ? { ...entry, value: inMillis(used), source: used.source } : entry;
   }
 }
 

@@ -20,8 +20,9 @@ import {
 } from './facts.ts';
 import { effectiveFrom, eventsBetween, justAfter, type Moment, THE_START } from './level.ts';
 import { isSecretEntry } from './secret-classifier.ts';
+import { CONTROLLER } from './shown-levels.ts';
 import { afterEdit, agree, isOneBroker, ownSource, reported } from './values.ts';
-import { allDescriptions, isAccepted, leftOut, mayBeApplied, replacesAll } from './writes.ts';
+import { allDescriptions, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
 
 /** The configs of a resource in one cluster, with a server of that cluster. */
 export interface Configured {
@@ -41,6 +42,8 @@ export interface LastConfig extends ReportedConfig {
   readonly isDescribed: boolean;
   /** A later change may have replaced the value, and the new one is not known. */
   readonly isOutdated: boolean;
+  /** For a default that only a CreateTopics response described: whether this is the controller's value from there, or the brokers' own. */
+  readonly defaultOf?: 'controller' | 'brokers';
 }
 
 /**
@@ -68,11 +71,13 @@ export function lastConfigsOf(
   if (resource.type === BROKER) addInferredChanges(resource, values, levels, isPast);
   if (isOneBroker(resource)) addNewDefaults(resource, values, levels, isPast);
   const unanswered = resource.writes.filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.first)).slice(-LOOK_BACK);
+  const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.first));
   return Array.from(values.values(), (known) => {
-    const last =
+    const inherited =
       known.isSet === false && (known.source === null || levels.mayHaveChanged(resource, known.key))
         ? withParentChanges(resource, known, levels, isPast)
         : known;
+    const last = creation && inherited.broker === CONTROLLER ? withDefaultOfBrokers(creation, inherited, levels, isPast) : inherited;
     return unanswered.some((write) => mayReplace(write, last)) ? { ...last, isOutdated: true } : last;
   });
 }
@@ -94,6 +99,14 @@ function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: 
     }
   }
   return values;
+}
+
+/** A value from a CreateTopics response, with the default of the brokers in place of the controller's. */
+function withDefaultOfBrokers({ resource, server }: ConfigWrite, known: LastConfig, levels: ClusterLevels, isPast: Moment): LastConfig {
+  if (known.isSet !== false) return known;
+  const actual = levels.defaultOfBrokers(resource, known.key, server, isPast);
+  if (actual === null) return { ...known, defaultOf: 'controller' };
+  return agree(actual, known) ? known : { ...known, ...actual, isDescribed: false, defaultOf: 'brokers' };
 }
 
 /** An entry, with what it lacks taken from the one before it; null if its value isn't known. */

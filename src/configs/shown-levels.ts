@@ -78,7 +78,8 @@ export class ShownLevels {
   /** The broker's key that a config inherits from. A config without one gets a name of its own, under which its default is kept. */
   brokerKeyOf({ type }: Resource, key: string): string {
     if (type === BROKER) return key;
-    return (type === TOPIC && (fallbackKeys(TOPIC, key)[0] ?? this.#vendorKeys.get(key))) || `${type} ${key}`;
+    const inherited = type === BROKER_LOGGER ? undefined : fallbackKeys(type, key)[0];
+    return inherited ?? ((type === TOPIC && this.#vendorKeys.get(key)) || `${type} ${key}`);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { listenerConfig } from '../protocol/schema/broker-configs.ts';
 import { configKey } from '../protocol/schema/config-keys.ts';
 import { type OtherEntry, parentLoggers } from '../protocol/schema/config-verdicts.ts';
-import { BROKER, BROKER_LOGGER, STATIC_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
+import { BROKER, BROKER_LOGGER, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
 import { isSetOnBrokers } from './values.ts';
 
 /**
@@ -11,12 +11,18 @@ import { isSetOnBrokers } from './values.ts';
  */
 export function fallbackKeys(resourceType: number, key: string): readonly string[] {
   if (resourceType === TOPIC) return configKey(TOPIC, key)?.fallbacks ?? [];
+  // Before Kafka 4.3, a group's response calls any inherited value a default. So only the keys that are dynamic since then are followed.
+  if (resourceType === GROUP) return configKey(GROUP, key)?.fallbacks.filter(isDynamic) ?? [];
   if (resourceType === BROKER_LOGGER) return parentLoggers(key);
   if (resourceType !== BROKER) return [];
   const ofAllListeners = listenerConfig(key);
   if (ofAllListeners !== null) return [key, ofAllListeners];
   const synonyms = configKey(BROKER, key)?.fallbacks;
   return synonyms?.length ? synonyms : [key];
+}
+
+function isDynamic(brokerKey: string): boolean {
+  return configKey(BROKER, brokerKey)?.update === 'cluster-wide';
 }
 
 /** A config's value under one name and from one source. */

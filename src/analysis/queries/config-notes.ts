@@ -1,8 +1,9 @@
 import { indexed } from '../../base/collections.ts';
-import { caveatOf } from '../../configs/caveats.ts';
+import { caveatOf, ROLES } from '../../configs/caveats.ts';
 import type { Configured } from '../../configs/last-values.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
+import { BROKER } from '../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { overriddenSentence } from '../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../findings/wording/config-values.ts';
@@ -22,9 +23,14 @@ export interface NotedValue extends LastValue {
 /** The values of a resource, each with its caveat. */
 export function withCaveats(cluster: Cluster, { resource, server }: Configured, values: readonly LastValue[]): NotedValue[] {
   const byKey = new Map(values.map((last) => [last.key, last]));
-  const otherEntry = (key: string) => byKey.get(key);
   const ofAll = subscriptionCaveat(cluster, resource, server);
-  return values.map((last) => ({ ...last, caveat: ofAll ?? caveatOf(resource, last, otherEntry) }));
+  // A topic's response doesn't list the roles of the node that sent it.
+  const rolesOf = (broker: string | null) =>
+    (broker !== null && cluster.configs.valueAt({ type: BROKER, name: broker }, ROLES, undefined, server)) || undefined;
+  return values.map((last) => {
+    const otherEntry = (key: string) => byKey.get(key) ?? (key === ROLES ? rolesOf(last.broker) : undefined);
+    return { ...last, caveat: ofAll ?? caveatOf(resource, last, otherEntry) };
+  });
 }
 
 /** The notes on the configs that the tables of `timeline` show. */
@@ -52,6 +58,8 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
       if (change !== undefined || last.value === null || last.isSecret) continue;
       const value = () => sourcedMessage(resource, key, last);
       if (last.isOutdated) yield row(key, 'replaced', message`it was ${value()}, but a later change may have replaced that`);
+      else if (last.defaultOf === 'brokers')
+        yield row(key, 'replaced', message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`);
       else if (!last.isDescribed) yield row(key, 'replaced', message`after a change that was not read back, it is ${value()}`);
     }
     for (const [key, change] of lastChanges)

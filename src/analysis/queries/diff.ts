@@ -1,13 +1,15 @@
 import { grouped, unique } from '../../base/collections.ts';
 import type { ConfigEntry } from '../../configs/config-set.ts';
 import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
+import type { LastConfig } from '../../configs/last-values.ts';
+import { justAfter } from '../../configs/level.ts';
 import { isSecretEntry } from '../../configs/secret-classifier.ts';
 import { ownSource } from '../../configs/values.ts';
 import { allDescriptions } from '../../configs/writes.ts';
 import type { DifferenceRow, SideValue } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import { nanosSince } from '../../filters/moment.ts';
-import { compareTimes } from '../../origin/instants.ts';
+import { compareTimes, isAfter } from '../../origin/instants.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
@@ -38,12 +40,16 @@ export interface Comparison {
   readonly neverAsked: number;
   /** The number of configs that were altered after a side last described them, so that the side's value is out of date. */
   readonly outdated: number;
+  /** Their keys, each once. */
+  readonly outdatedKeys: readonly string[];
 }
 
 type DiffOptions = Omit<ConfigOptions, 'packets' | 'scope'>;
 
 interface Seen {
   readonly entry: ConfigEntry;
+  /** Differs from `entry` for a key in milliseconds whose value comes from a key in another unit. */
+  readonly inEffect: ConfigEntry;
   readonly at: PacketPosition;
 }
 
@@ -65,7 +71,7 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
   const [lefts, rights] = [resourcesOf(left), new Set(resourcesOf(right))];
   const rows: DifferenceRow[] = [];
   let [shared, compared, neverAsked] = [0, 0, 0];
-  const shown = (type: number, { entry, at }: Seen): SideValue => {
+  const shown = (type: number, { inEffect: entry, at }: Seen): SideValue => {
     const isSensitive = isSecretEntry(entry);
     return Object.assign(sourced(type, entry, isSensitive && !options.showSecrets), { time: isoTime(at), isSensitive });
   };
@@ -81,8 +87,8 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
       compared += configs.entries.filter(({ key }) => left.scope.hasKey(key)).length;
       continue;
     }
-    const whole = [snapshotOf(ofLeft), snapshotOf(ofRight)] as const;
-    const [leftBrokers, rightBrokers] = [byBroker(left, ofLeft), byBroker(right, ofRight)];
+    const whole = [snapshotOf(left, resource, ofLeft), snapshotOf(right, other, ofRight)] as const;
+    const [leftBrokers, rightBrokers] = [byBroker(left, resource, ofLeft), byBroker(right, other, ofRight)];
     const pairs = [...leftBrokers].flatMap(([id, one]) => (rightBrokers.has(id) ? [[one, rightBrokers.get(id) as Snapshot] as const] : []));
     const isOneCluster = clustersOf(left, ofLeft) === 1 && clustersOf(right, ofRight) === 1;
     for (const key of new Set([whole, ...pairs].flat().flatMap((snapshot) => [...snapshot.configs.keys()]))) {
@@ -94,14 +100,22 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
         .map((pair) => pair.map((snapshot) => snapshot.configs.get(key)));
       if (known.length === 0) neverAsked++;
       else compared++;
-      const found = known.find(([one, two]) => differ(one?.entry, two?.entry));
+      const found = known.find(([one, two]) => differ(one?.entry, two?.entry) && differ(one?.inEffect, two?.inEffect));
       if (found === undefined || (options.onlySet && found.every((seen) => !seen || isDefaultConfig(resource.type, seen.entry)))) continue;
       const [one = null, two = null] = found.map((seen) => seen && shown(resource.type, seen));
       rows.push({ type: 'difference', ...resourceMembers(resource), key, left: one, right: two, ...names });
     }
   }
-  const outdated = new Set([left, right].flatMap(outdatedIn)).size;
-  return { rows: rows.sort(byName), compared, neverAsked, outdated, onlyLeft: lefts.length - shared, onlyRight: rights.size - shared };
+  const outdated = [left, right].flatMap((side) => [...alteredIn(side), ...inheritedIn(side)]);
+  return {
+    rows: rows.sort(byName),
+    compared,
+    neverAsked,
+    outdated: unique(outdated, ({ resource, key }) => `${resource.type} ${resource.name} ${key}`).length,
+    outdatedKeys: unique(outdated, ({ key }) => key).sort(),
+    onlyLeft: lefts.length - shared,
+    onlyRight: rights.size - shared,
+  };
 }
 
 function includes({ side, scope }: Side, { type, name }: Resource, server: Server, at: PacketPosition): boolean {
@@ -130,14 +144,41 @@ function descriptionsOf(side: Side, resource: ConfigResource): ResourceDescripti
   return own.sort((one, other) => compareTimes(one.last, other.last));
 }
 
-function outdatedIn(side: Side): string[] {
+type Config = Pick<ConfigChange, 'resource' | 'key'>;
+
+/** The configs of a side whose last change none of its descriptions shows. */
+function alteredIn(side: Side): Config[] {
   if (side.side.kind === 'server') return [];
   const isOfSide = ({ resource, server, notAfter }: ConfigChange) => includes(side, resource, server, notAfter);
-  return chosenChanges(side.scope).flatMap((change) => {
+  return chosenChanges(side.scope).filter((change) => {
     const { resource, key, op, next, shownAt } = change;
-    if (!mayHaveEffect(change) || op === 'CREATE' || !isOfSide(change) || (next !== null && isOfSide(next))) return [];
-    const isRead = shownAt !== null && includes(side, resource, change.server, shownAt) && side.scope.overlaps(shownAt);
-    return isRead ? [] : [`${resource.type} ${resource.name} ${key}`];
+    if (!mayHaveEffect(change) || op === 'CREATE' || !isOfSide(change) || (next !== null && isOfSide(next))) return false;
+    // The response that showed the change may be that of a topic which inherits the value.
+    const shows = ({ configs, isComplete, absentKeys, server, last }: ResourceDescription) =>
+      shownAt !== null &&
+      !isAfter(shownAt, last) &&
+      (isComplete || configs.get(key) !== undefined || absentKeys.includes(key)) &&
+      includes(side, resource, server, last) &&
+      side.scope.overlaps(last);
+    return !side.cluster.configs.get(resource.type, resource.name)?.descriptions.some(shows);
+  });
+}
+
+/** The configs of one broker or topic that inherit a value which has changed since they were described. */
+function inheritedIn(side: Side): Config[] {
+  if (side.side.kind !== 'broker' && side.side.kind !== 'topic') return [];
+  const { cluster, scope } = side;
+  return resourcesOf(side).flatMap((whole) => {
+    const descriptions = descriptionsOf(side, whole);
+    const { server } = descriptions.at(-1) as ResourceDescription;
+    const resource = cluster.configs.get(whole.type, whole.name, server) ?? whole;
+    const { configs } = snapshotOf(side, resource, descriptions);
+    const isReplaced = (last: LastConfig) => {
+      const entry = configs.get(last.key)?.inEffect;
+      return entry !== undefined && last.isSet === false && (last.isOutdated || (last.broker === null && hasChanged(entry, last)));
+    };
+    const values = cluster.configs.history.lastConfigs({ resource, server }, (at) => scope.overlaps(at, null));
+    return values.filter((last) => scope.hasKey(last.key) && isReplaced(last)).map(({ key }) => ({ resource, key }));
   });
 }
 
@@ -145,12 +186,12 @@ function clustersOf({ cluster }: Side, descriptions: readonly ResourceDescriptio
   return new Set(descriptions.map(({ server }) => cluster.configs.history.servers.clusterOf(server))).size;
 }
 
-function byBroker({ cluster }: Side, descriptions: readonly ResourceDescription[]): Map<string, Snapshot> {
-  const idOf = ({ server }: ResourceDescription) => cluster.configs.history.servers.of(server).id;
-  return new Map(grouped(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(group)]));
+function byBroker(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Map<string, Snapshot> {
+  const idOf = ({ server }: ResourceDescription) => side.cluster.configs.history.servers.of(server).id;
+  return new Map(grouped(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(side, resource, group)]));
 }
 
-function snapshotOf(descriptions: readonly ResourceDescription[]): Snapshot {
+function snapshotOf(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Snapshot {
   let configs = new Map<string, Seen>();
   for (const description of descriptions) {
     const before = configs;
@@ -158,10 +199,18 @@ function snapshotOf(descriptions: readonly ResourceDescription[]): Snapshot {
     for (const entry of description.configs.entries) {
       // DescribeConfigs v0 has no config source. If it repeats the known value, keep the source from the earlier response.
       const known = entry.source === null ? before.get(entry.key)?.entry : undefined;
-      configs.set(entry.key, { entry: known?.value === entry.value ? known : entry, at: description.last });
+      const actual = known?.value === entry.value ? known : onBrokers(side, resource, description, entry);
+      configs.set(entry.key, { entry: actual, inEffect: description.configs.inEffect(resource, actual), at: description.last });
     }
   }
   return { configs, isComplete: descriptions.some(({ isComplete }) => isComplete) };
+}
+
+/** An entry of a CreateTopics response gets the default of the brokers in place of the controller's, where that is known. */
+function onBrokers({ cluster }: Side, resource: Resource, { isOfController, server, last }: ResourceDescription, entry: ConfigEntry) {
+  if (!isOfController || entry.source === ownSource(resource)) return entry;
+  const actual = cluster.configs.history.levelsAt(server).defaultOfBrokers(resource, entry.key, server, justAfter(last));
+  return actual === null ? entry : { ...entry, value: actual.value, source: actual.source };
 }
 
 function differ(one: ConfigEntry | undefined, other: ConfigEntry | undefined): boolean {

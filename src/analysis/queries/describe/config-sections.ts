@@ -152,6 +152,7 @@ export function configSection(facts: PageFacts, configured: Configured | undefin
       note: say.joined(
         '; ',
         latest && message`described at ${latest}`,
+        rows.some(({ last }) => last.defaultOf === 'controller') && plain("the defaults are the controller's"),
         others > 0 && !facts.options.hasKey && message`${say.counted(others, 'other key')} not overridden`,
       ),
       prose,
