@@ -12,14 +12,14 @@ import {
   STATIC_BROKER_CONFIG,
 } from '../protocol/schema/enums.ts';
 import { type Cause, type ConfigResource, LOOK_BACK, type ResourceDescription } from './facts.ts';
-import { type Level, type Moment, valueIn } from './level.ts';
+import { justAfter, type Level, type Moment, valueIn } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
 import { changingKeys, type ReplayedKey, replay } from './replay.ts';
 import type { ConfigServers } from './servers.ts';
 import { CONTROLLER, levelId, ShownLevels } from './shown-levels.ts';
 import { fallbackKeys, type Synonym } from './synonyms.ts';
-import { type ConfigValue, isOneBroker, ownSource, UNSET } from './values.ts';
+import { type ConfigValue, isOfFile, isOneBroker, ownSource, UNSET } from './values.ts';
 import { isAccepted, replacesAll } from './writes.ts';
 
 /** The levels of one key, by {@link levelId}. Each is derived when it is first needed. */
@@ -156,6 +156,16 @@ export class ClusterLevels {
     const values = this.byBroker(topic, key, isPast);
     const [some = null] = values.values();
     return values.get(this.brokerOf(topic, { server })) ?? some;
+  }
+
+  /** By broker, the value that its file or else Kafka's default gives a config, and when a response last showed that. */
+  lastOfFiles(resource: Resource, key: string): [string, Pick<Report, 'at' | 'state'>][] {
+    const brokerKey = this.#shown.brokerKeyOf(resource, key);
+    return this.#brokerNames.flatMap((broker) => {
+      const last = this.#levelsOf(brokerKey).reports.get(levelId(STATIC_BROKER_CONFIG, broker))?.at(-1);
+      const found = last && valueIn(this.parents(resource, key, broker).filter(isOfFile), justAfter(last.at));
+      return found ? [[broker, { at: last.at, state: { ...found, isSet: false } }]] : [];
+    });
   }
 
   #inheritedAt(resource: Resource, key: string, broker: string, isPast: Moment, prefersNew: boolean): ConfigValue | null {

@@ -12,8 +12,8 @@ import { justAfter, justBefore, type Level, type LevelChange, type Moment, value
 import type { Report } from './level-history.ts';
 import type { ReplayedKey } from './replay.ts';
 import { CONTROLLER } from './shown-levels.ts';
-import { differ, type Step, stepsBetween } from './steps.ts';
-import { type ConfigValue, completed, isClusterDefault } from './values.ts';
+import { differ, isSameInEffect, type Step, stepsBetween } from './steps.ts';
+import { type ConfigValue, completed, isClusterDefault, isOfFile } from './values.ts';
 import { countUntil, isAccepted, isCreation } from './writes.ts';
 
 /** A change that one broker showed, and the change of a level that caused it. */
@@ -120,10 +120,13 @@ export class KeyChanges {
   }
 
   /** A new value in a broker's file is taken for that of all brokers, unless another broker is known to have kept its value. */
-  #isCommon({ change: { from, to, notAfter }, broker }: InheritedChange): boolean {
-    const disagrees = ([other, { at, state }]: [string, Report]) =>
-      other !== broker && elapsed(notAfter, at) >= PROPAGATION_MILLIS && differ(state, to);
-    return from.source !== DYNAMIC_BROKER_CONFIG && to.source !== DYNAMIC_BROKER_CONFIG && ![...this.#lastReports].some(disagrees);
+  #isCommon({ change: { from, to, notAfter }, cause, broker }: InheritedChange): boolean {
+    if (from.source === DYNAMIC_BROKER_CONFIG || to.source === DYNAMIC_BROKER_CONFIG) return false;
+    // The responses for other resources may have shown the new value earlier, and the other brokers' values later.
+    const since = cause?.notAfter ?? notAfter;
+    const disagrees = ([other, { at, state }]: [string, Pick<Report, 'at' | 'state'>]) =>
+      other !== broker && other !== CONTROLLER && elapsed(since, at) >= PROPAGATION_MILLIS && !isSameInEffect(state, to);
+    return ![...this.#lastReports, ...(isOfFile(to) ? this.#levels.lastOfFiles(this.#resource, this.#key) : [])].some(disagrees);
   }
 
   #withSource(state: ConfigValue, report: Report): ConfigValue {

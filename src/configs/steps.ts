@@ -2,12 +2,11 @@ import { elapsed, isAfter } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG } from '../protocol/schema/enums.ts';
 import { MAX_LAG_MILLIS } from './facts.ts';
 import { effectiveFrom, eventsBetween, justAfter, justBefore, type Level, type LevelEvent, type Moment, valueIn } from './level.ts';
 import type { Report } from './level-history.ts';
 import { rankOf } from './levels.ts';
-import { type ConfigValue, completed, reported } from './values.ts';
+import { type ConfigValue, completed, isOfFile, reported } from './values.ts';
 
 /** Each step is listed for every topic that inherits it. So more changes than this between two responses count as one step. */
 const MAX_STEPS = 8;
@@ -76,7 +75,6 @@ export function differ(one: ConfigValue, other: ConfigValue): boolean {
 
 /** Servers don't agree on whether a value from the broker's file is static or a default, so that alone is no difference. */
 export function isSameInEffect(one: ConfigValue, other: ConfigValue): boolean {
-  const isOfFile = ({ source }: ConfigValue) => source === STATIC_BROKER_CONFIG || source === DEFAULT_CONFIG;
   return !differ(isOfFile(one) && isOfFile(other) ? { ...one, source: other.source } : one, other);
 }
 

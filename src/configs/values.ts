@@ -50,6 +50,16 @@ export function isStaticValue({ type }: Resource, { source }: ConfigValue): bool
   return type === codes.BROKER && source === codes.STATIC_BROKER_CONFIG;
 }
 
+/** Whether a value comes from the broker's file or is Kafka's default. Servers don't agree on which of the two to call it. */
+export function isOfFile({ source }: Pick<ConfigValue, 'source'>): boolean {
+  return source === codes.STATIC_BROKER_CONFIG || source === codes.DEFAULT_CONFIG;
+}
+
+/** Whether both values of a change lie below the dynamic levels, which no request can change. */
+export function isStaticChange({ from, to }: { readonly from: ConfigValue; readonly to: ConfigValue }): boolean {
+  return isOfFile(from) && isOfFile(to);
+}
+
 /** The source that brokers report for an override of this resource. */
 export function ownSource(resource: Resource): number | null {
   return isClusterDefault(resource) ? codes.DYNAMIC_DEFAULT_BROKER_CONFIG : (ownSources.get(resource.type) ?? null);

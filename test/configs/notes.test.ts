@@ -16,6 +16,7 @@ const [broker, topic] = [
   { type: TOPIC, name: 'orders' },
 ];
 const THROTTLE = 'leader.replication.throttled.rate';
+const ELECTIONS = 'unclean.leader.election.enable';
 const KEYSTORE = 'listener.name.secure.ssl.keystore.location';
 const listeners = (value: string) => ({ listeners: value, 'controller.listener.names': 'CONTROLLER' });
 
@@ -67,6 +68,17 @@ for (const [title, resource, key, value, source, others, expected] of [
     'not used without cleanup.policy=delete',
   ],
   ['retention with both policies', topic, 'retention.ms', '5', OF_TOPIC, { 'cleanup.policy': 'compact,delete' }, null],
+  ['elections at a node of unknown roles', topic, ELECTIONS, 'true', DYNAMIC, {}, 'counts only if this broker is the controller'],
+  [
+    'elections at a broker',
+    topic,
+    ELECTIONS,
+    'true',
+    DYNAMIC,
+    { 'process.roles': 'broker' },
+    "the controller's value counts, not this broker's",
+  ],
+  ['elections at a combined node', topic, ELECTIONS, 'true', DYNAMIC, { 'process.roles': 'broker,controller' }, null],
   ['a default', topic, 'retention.ms', '5', DEFAULT_CONFIG, { 'cleanup.policy': 'compact' }, null],
 ] as const) {
   test(`the caveat of ${title} is: ${expected ?? 'none'}`, (t) => {

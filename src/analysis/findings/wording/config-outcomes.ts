@@ -47,7 +47,8 @@ function heldSentence(changes: readonly ConfigChange[], shouldNameAuthor: boolea
   // The last value is in the sentence on the end of the capture.
   const isIntermediateValue = changes.length === 1 && next.next !== null && !next.isUndo && !next.isSecret;
   const value = isIntermediateValue && next.to.value !== null ? message`, with ${valueMessage(next.key, next.to.value)}` : '';
-  if (next.by === null || !shouldNameAuthor) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'} ${when}${value}`;
+  const where = next.broker === null ? '' : ' on one broker';
+  if (next.by === null || !shouldNameAuthor) return message`${what} was ${next.isUndo ? 'undone' : 'overwritten'}${where} ${when}${value}`;
   return message`${say.actor(next.by)} ${next.isUndo ? 'undid' : 'overwrote'} ${what} ${when}${value}`;
 }
 
@@ -60,7 +61,8 @@ export function endSentences(cluster: Cluster, changes: readonly ConfigChange[])
 
 function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
   const ends = grouped(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(([outcome]) => outcome);
-  const isListed = ends.length <= MAX_LISTED && unique(ends, ({ change }) => change.key).length === ends.length;
+  const most = ends.some(({ byBroker }) => byBroker.length > 0) ? 1 : MAX_LISTED;
+  const isListed = ends.length <= most && unique(ends, ({ change }) => change.key).length === ends.length;
   if (outcomes.every(isUnchanged)) {
     const [only] = ends.length === 1 ? ends : [];
     // What a deleted default for all brokers leaves in effect is up to each broker.
@@ -74,9 +76,12 @@ function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
     );
   }
   if (isListed) {
-    const values = ends.map((each) => message`${say.configKey(each.change.key)} was ${endMessage(each)}${each.isRestored ? ' again' : ''}`);
+    const values = ends.map(
+      (each) =>
+        message`${say.configKey(each.change.key)} was ${endMessage(each)}${each.isRestored && each.byBroker.length === 0 ? ' again' : ''}`,
+    );
     const [{ change, last }] = outcomes as [Outcome];
-    const isLater = outcomes.length === 1 && last !== change && last !== change.next;
+    const isLater = outcomes.length === 1 && last !== change && last !== change.next && outcomes[0]?.byBroker.length === 0;
     const since = isLater ? message`, as set ${say.duration(elapsed(change.at, last.at))} after the first change` : '';
     return message`at the end of the capture, ${say.listed(values)}${since}`;
   }
@@ -98,11 +103,16 @@ export function untilEndSentence({ capture }: Cluster, held: Message, changes: r
   return message`as far as the capture shows, ${held} at its end${Number.isNaN(millis) ? '' : message`, ${rest} later`}`;
 }
 
-function isUnchanged({ change, last, end }: Outcome): boolean {
-  return last === change && (change.to.value === null || isSameValue(change.to.value, end.value));
+function isUnchanged({ change, last, end, byBroker }: Outcome): boolean {
+  return last === change && byBroker.length === 0 && (change.to.value === null || isSameValue(change.to.value, end.value));
 }
 
-function endMessage({ last, end }: Outcome): Message {
+function endMessage({ last, end, byBroker }: Outcome): Message {
+  const perValue = grouped(byBroker, ([, value]) => value).map((same) => {
+    const brokers = message`${say.plural(same.length, 'broker')} ${say.listed(same.map(([nodeId]) => say.node(nodeId)))}`;
+    return message`${valueMessage(last.key, same[0][1])} on ${brokers}`;
+  });
+  if (perValue.length > 0) return say.joined(', but ', perValue[0], say.listed(perValue.slice(1)));
   if (end.value !== null && !last.isSecret) return valueMessage(last.key, end.value);
   return end.isSet === false ? fallbackMessage(last.resource, end) : plain(last.isSecret ? 'a secret' : 'the result of that edit');
 }

@@ -18,19 +18,21 @@ import type { Changes } from './batches.ts';
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
 export const alterations = derived((cluster) =>
   cluster.configs.changes().filter((change) => {
-    const { by, op, effect, inherited, from, to, at, previous, next } = change;
+    const { by, op, effect, inherited, from, to, at } = change;
     if (op === 'CREATE' || !mayHaveEffect(change) || inherited.length > 0) return false;
     if (by !== null) return true;
     if (isOnlyDisagreement(change, cluster)) return false;
     const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
-    // If the value keeps going back and forth without requests, the address has several clusters behind it.
-    const alternates =
-      [previous?.previous, next?.next, previous && next].some((other) => other?.by === null) &&
-      (change.isUndo || next?.isUndo || previous?.isUndo);
     // A starting broker fetches the old metadata log, so ignore changes from long before the capture.
-    return effect === 'changed' && isDynamic && !alternates && !(elapsed(at, cluster.capture.start) > MAX_LAG_MILLIS);
+    return effect === 'changed' && isDynamic && !alternates(change) && !(elapsed(at, cluster.capture.start) > MAX_LAG_MILLIS);
   }),
 );
+
+/** Whether a value keeps going back and forth without requests. The address then has several clusters behind it. */
+export function alternates({ isUndo, previous, next }: ConfigChange): boolean {
+  const isRepeated = [previous?.previous, next?.next, previous && next].some((other) => other?.by === null);
+  return isRepeated && Boolean(isUndo || next?.isUndo || previous?.isUndo);
+}
 
 /**
  * Whether an apparent change is only a disagreement: two brokers keep reporting different values, and neither was seen to change. Then we

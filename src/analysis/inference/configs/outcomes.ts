@@ -1,12 +1,13 @@
-import { indexed } from '../../../base/collections.ts';
+import { indexed, unique } from '../../../base/collections.ts';
 import { type ConfigChange, LOOK_BACK, mayHaveEffect } from '../../../configs/facts.ts';
+import { THE_END } from '../../../configs/level.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
-import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
+import { canonical, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { BROKER, BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { isOneCluster } from '../../entities/brokers.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -19,6 +20,8 @@ export interface Outcome {
   readonly last: ConfigChange;
   /** The state at the end of the capture. */
   readonly end: ConfigValue;
+  /** The brokers' values at the end, by node id, if the resource inherits different ones from them; otherwise empty. */
+  readonly byBroker: readonly (readonly [nodeId: string, value: string])[];
   /** At the end, the config is as it was before `change`. */
   readonly isRestored: boolean;
   /** When the topic was deleted after `change`; null if it was not, or if the resource is no topic. */
@@ -40,14 +43,23 @@ export const topicDeletions = derived((cluster) =>
 export function outcomesOf(cluster: Cluster, changes: readonly ConfigChange[]): Outcome[] {
   const byLast = indexed(changes, (change) => lastChanges(cluster).get(change) ?? change);
   return Array.from(byLast, ([last, [change]]) => {
-    const { resource, key, from, at, server } = change;
+    const { resource, key, from, to, at, server } = change;
     // A config without an override follows the default, which may have changed since.
     const end = (last.to.isSet === false && cluster.configs.valueAt(resource, key, undefined, server)) || last.to;
     const ofTopic = resource.type === TOPIC ? topicDeletions(cluster).get(topicOfConfig(cluster, change)) : undefined;
     const deletedAt = ofTopic?.find(({ origin }) => isAfter(origin.first, at))?.origin.first ?? null;
-    const isAsBefore = isSameValue(from.value, end.value) || (from.isSet === false && end.isSet === false);
-    return { change, last, end, deletedAt, isRestored: last !== change && deletedAt === null && isAsBefore };
+    const isAsBefore = isSameValue(from.value, end.value) || (from.isSet === false && to.isSet !== false && end.isSet === false);
+    const byBroker = last.to.isSet === false ? differingDefaults(cluster, last) : [];
+    return { change, last, end, byBroker, deletedAt, isRestored: last !== change && deletedAt === null && isAsBefore };
   });
+}
+
+function differingDefaults({ configs }: Cluster, { resource, key, server, isSecret }: ConfigChange): Outcome['byBroker'] {
+  if (resource.type === BROKER || isSecret) return [];
+  const known = [...configs.history.levelsAt(server).byBroker(resource, key, THE_END)].flatMap(([broker, { value }]) =>
+    value !== null && /^\d+$/.test(broker) ? [[broker, value] as const] : [],
+  );
+  return unique(known, ([, value]) => canonical(value)).length > 1 ? known.sort(([one], [other]) => Number(one) - Number(other)) : [];
 }
 
 /** Whether all these configs are as they were before, at the end of the capture. */

@@ -1,13 +1,14 @@
 import { grouped, indexed } from '../../../base/collections.ts';
 import { type ConfigResource, LOOK_BACK } from '../../../configs/facts.ts';
 import { type Run, runsOf, varyingKeys } from '../../../configs/series.ts';
+import { isOfFile } from '../../../configs/values.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
@@ -88,7 +89,11 @@ function* disagreements(cluster: Cluster, resource: ConfigResource) {
         (other) =>
           !isSameValue(one.entry.value, other.entry.value) &&
           (overlap(one, other) ||
-            (isStatic(one) && isStatic(other) && (isAround(one, other) || isAround(other, one) || [one, other].every(isOfKafka)))) &&
+            (isStatic(one) &&
+              isStatic(other) &&
+              heldUntil(one, other) &&
+              heldUntil(other, one) &&
+              (isAround(one, other) || isAround(other, one) || [one, other].every(isOfKafka)))) &&
           isOneCluster(cluster, one.server, other.server),
       );
     const one = runs.find(opponentOf);
@@ -108,6 +113,11 @@ function isAround(one: Run, other: Run): boolean {
   return isAfter(other.first, one.first) && isAfter(one.last, other.first);
 }
 
+/** Whether a value was still reported once the other had begun. In a rolling restart, a broker that isn't asked again may have followed. */
+function heldUntil(one: BrokerRun, other: BrokerRun): boolean {
+  return other.isOnly || isAfter(one.last, other.first);
+}
+
 /** The servers that describe all configs, as Apache Kafka does. */
 const kafkaServers = derived(({ configs }) => {
   const servers = new Set<Server>();
@@ -117,9 +127,9 @@ const kafkaServers = derived(({ configs }) => {
 });
 
 /**
- * Whether a broker always reported the same static or default value. On Apache Kafka only a restart changes such a value, but Redpanda
+ * Whether a broker's last value is a static one or a default. On Apache Kafka only a restart changes such a value, but Redpanda
  * reports the same sources for defaults that change while it runs.
  */
-function isStatic({ entry, isOnly }: BrokerRun): boolean {
-  return isOnly && (entry.source === STATIC_BROKER_CONFIG || entry.source === DEFAULT_CONFIG);
+function isStatic({ entry, isLast }: BrokerRun): boolean {
+  return isLast && isOfFile(entry);
 }

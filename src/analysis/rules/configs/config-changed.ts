@@ -1,14 +1,18 @@
+import { grouped } from '../../../base/collections.ts';
 import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { batchSentences, caveatSentences, configsInShort, verbOf } from '../../findings/wording/config-changes.ts';
+import { batchSentences, caveatSentences, configsInShort, keysInShort, verbOf } from '../../findings/wording/config-changes.ts';
 import { type Batch, batches, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
-import { alterations, conflictingWrites, isHarmful } from '../../inference/configs/config-harm.ts';
+import { alterations, conflictingWrites, cutsRetention, isHarmful, riskOf } from '../../inference/configs/config-harm.ts';
+import { staticChanges } from '../../inference/configs/static-changes.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
+import { staticFinding } from './shared/static-finding.ts';
 
 export const configChanged: Rule = {
   code: 'config-changed',
@@ -25,7 +29,7 @@ export const configChanged: Rule = {
     const harmless = alterations(cluster).filter(
       (change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, cluster),
     );
-    return batches(cluster, harmless).map((batch) =>
+    const dynamic = batches(cluster, harmless).map((batch) =>
       findingWithOutcome(cluster, batch.changes, {
         title: titleOf(batch),
         text: [
@@ -37,8 +41,20 @@ export const configChanged: Rule = {
         ],
       }),
     );
+    return [...dynamic, ...staticFindings(cluster)];
   },
 };
+
+/** One finding for each cluster: a rolling restart may change many keys of many brokers. */
+function staticFindings(cluster: Cluster): Finding[] {
+  const harmless = staticChanges(cluster).filter(
+    ({ changes }) => riskOf(changes[0], cluster) === null && !changes.some((change) => cutsRetention(change, cluster)),
+  );
+  return grouped(harmless, ({ changes }) => clusterIdOf(cluster, changes[0].server)).map((values) => {
+    const keys = keysInShort(values.map(({ changes }) => changes[0]));
+    return staticFinding(cluster, values, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });
+  });
+}
 
 function titleOf({ changes, parts }: Batch): Message {
   const [{ resource, key, from, to, isSecret }] = changes;

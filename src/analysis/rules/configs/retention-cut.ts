@@ -1,21 +1,23 @@
-import { valueMessage } from '../../../configs/wording.ts';
+import { valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { type Batch, batches } from '../../inference/configs/batches.ts';
+import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
+import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
+import { staticFinding } from './shared/static-finding.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
   docs: {
     title: 'Retention lowered',
     what:
-      'The retention time or size of a topic was lowered, or the default for all topics was. Brokers delete the segments beyond the ' +
-      'new limit at their next retention check. A client that configures an unused topic within a minute of creating it is not ' +
-      'reported.',
+      'The retention time or size of a topic was lowered, or the default for all topics was, by a request or by a restart. ' +
+      'Brokers delete the segments beyond the new limit at their next retention check. A client that configures an unused topic ' +
+      'within a minute of creating it is not reported.',
     routineWhen: 'It was done to free disk space, and no consumer needs the older records.',
     action:
       'If it was a mistake, restore the value at once. The check runs every log.retention.check.interval.ms, which is 5 minutes by ' +
@@ -28,22 +30,35 @@ export const retentionCut: Rule = {
       yield {
         ...findingWithOutcome(cluster, changes, {
           title: titleOf(batch),
-          text: [
-            ...batchSentences(batch, 'cut'),
-            changes.every(({ next }) => next !== null)
-              ? plain('brokers deleted any records beyond that limit if a retention check ran while it applied')
-              : plain('brokers delete any records beyond the new limit at their next retention check'),
-          ],
-          afterUndo:
-            'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
-            "partitions, or at the brokers' logs.",
+          text: [...batchSentences(batch, 'cut'), consequenceOf(changes)],
+          afterUndo: AFTER_UNDO,
         }),
-        until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000),
-        harm: { kind: 'records-lost', count: changes.length },
+        ...harmOf(changes),
       };
+    }
+    for (const value of staticChanges(cluster)) {
+      const { changes } = value;
+      if (!changes.some((change) => cutsRetention(change, cluster))) continue;
+      const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${valuesMessage(changes[0])}`;
+      const consequence = consequenceOf([changes[0]]);
+      yield { ...staticFinding(cluster, [value], { titleOf, consequence, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
     }
   },
 };
+
+const AFTER_UNDO =
+  'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
+  "partitions, or at the brokers' logs.";
+
+function consequenceOf(changes: Changes): Message {
+  return changes.every(({ next }) => next !== null)
+    ? plain('brokers deleted any records beyond that limit if a retention check ran while it applied')
+    : plain('brokers delete any records beyond the new limit at their next retention check');
+}
+
+function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
+  return { until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000), harm: { kind: 'records-lost', count: changes.length } };
+}
 
 function titleOf({ changes, parts }: Batch): Message {
   const [{ resource, key, from, to }] = changes;

@@ -1,11 +1,15 @@
 import { indexed } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
+import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
+import { staticFinding } from './shared/static-finding.ts';
+
+const AFTER_UNDO = 'The old value is back. Ask whoever made the change, and check whether records were lost while it applied.';
 
 export const safetyLowered: Rule = {
   code: 'safety-lowered',
@@ -30,12 +34,22 @@ export const safetyLowered: Rule = {
           ...findingWithOutcome(cluster, changes, {
             title: message`${risk.title} for ${resourcesInShort(changes)}`,
             text: [...batchSentences(batch), risk.consequence],
-            afterUndo: 'The old value is back. Ask whoever made the change, and check whether records were lost while it applied.',
+            afterUndo: AFTER_UNDO,
           }),
           explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
           harm: { kind: 'data-at-risk', count: changes.length },
         };
       }
+    }
+    for (const value of staticChanges(cluster)) {
+      const { changes } = value;
+      const risk = riskOf(changes[0], cluster);
+      if (risk === null) continue;
+      const titleOf = (brokers: Message) => message`${risk.title} for ${brokers}`;
+      yield {
+        ...staticFinding(cluster, [value], { titleOf, consequence: risk.consequence, afterUndo: AFTER_UNDO }),
+        harm: { kind: 'data-at-risk', count: changes.length },
+      };
     }
   },
 };

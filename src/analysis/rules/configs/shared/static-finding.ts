@@ -1,0 +1,43 @@
+import { isOneBroker } from '../../../../configs/values.ts';
+import { valuesMessage } from '../../../../configs/wording.ts';
+import { type Message, message, plain } from '../../../../contract/message.ts';
+import { entitiesOfConfigs } from '../../../entities/resources.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { keysMessage, resourcesMessage } from '../../../findings/wording/config-changes.ts';
+import type { StaticChange } from '../../../inference/configs/static-changes.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import { findingWithOutcome } from './change-finding.ts';
+
+/** This many keys are listed with their values. */
+const MAX_DETAILED = 2;
+
+interface Words {
+  readonly titleOf: (brokers: Message) => Message;
+  readonly consequence?: Message;
+  readonly afterUndo?: string;
+}
+
+/** A finding about new values in brokers' properties files. */
+export function staticFinding(cluster: Cluster, values: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
+  const all = values.flatMap(({ changes }) => changes);
+  const brokers = [...new Set(values.flatMap((each) => each.brokers))];
+  const inheriting = all.filter(({ resource }) => !isOneBroker(resource));
+  const firsts = values.map(({ changes }) => changes[0]);
+  const [detailed, others] = [firsts.slice(0, MAX_DETAILED), firsts.slice(MAX_DETAILED)];
+  const details = detailed.map((change) => message`${say.configKey(change.key)}${valuesMessage(change)}`);
+  const finding = findingWithOutcome(cluster, firsts, {
+    ...advice,
+    title: titleOf(say.brokers(brokers)),
+    text: [
+      message`${say.brokers(brokers)} changed ${say.listed(details)}`,
+      others.length > 0 && message`the values of ${keysMessage(others)} changed too`,
+      plain('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
+      inheriting.length > 0 && message`this changed the value of ${resourcesMessage(inheriting)}`,
+      all.some(({ broker }) => broker !== null) && plain('another broker reported a different value afterwards'),
+      consequence,
+    ],
+    keys: inheriting.map(({ key }) => key),
+  });
+  return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(cluster, all), brokers } };
+}
