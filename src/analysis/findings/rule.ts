@@ -1,4 +1,4 @@
-import { unique } from '../../base/collections.ts';
+import { type NonEmpty, unique } from '../../base/collections.ts';
 import type { FindingCode } from '../../contract/findings.ts';
 import type { Message } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
@@ -40,7 +40,11 @@ export interface Rule {
   };
   /** Codes of the findings that can explain this one, the best explanation first. */
   readonly causedBy?: readonly FindingCode[];
+  /** Its findings are slowness that many faults cause and that a busy cluster always has, so they follow all other notices. */
+  readonly isUnspecific?: boolean;
   find(cluster: Cluster): Iterable<Finding>;
+  /** Words several of its findings as one, for people. The worst is first. fold.ts chooses them, and has a default. */
+  sumUp?(findings: NonEmpty<Finding>, cluster: Cluster): Pick<Finding, 'title' | 'text'>;
 }
 
 /** What a cause and its symptom have in common: an entity, or another object of the model. */
@@ -100,7 +104,11 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   readonly about: About;
   /** The keys of relevant broker and topic configs. Their values are added to the text if the capture has them. */
   readonly showValuesOf?: readonly string[];
+  /** Set by a rule that reports different events. Findings are folded only with those of the same variant. */
+  readonly variant?: string;
   readonly count: number;
+  /** The highest value that the rule measured, in a unit of its choice, for its `sumUp`. */
+  readonly peak?: number;
   /** The packet with which the finding began, or just a time if no packet marks the start. */
   readonly first: PacketPosition | Instant | null;
   readonly last: Instant | null;

@@ -62,9 +62,10 @@ export const closings = derived((cluster): Closing[] => {
     const { origin } = request;
     const connection = connectionOf(cluster, origin);
     const afterMillis = elapsed(origin.first, connection?.ended ?? null);
-    if (request.isUnsupported) return [{ ...request, why: 'version', afterMillis }];
+    if (connection && outageConnections(cluster).has(connection)) return [];
+    if (request.isUnsupported && !answeredVersions(cluster).has(serverVersionKey(origin, request.apiVersion)))
+      return [{ ...request, why: 'version', afterMillis }];
     if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(cluster, origin, connection)) return [];
-    if (outageConnections(cluster).has(connection)) return [];
     if (afterMillis >= STALL_MILLIS && faultBehind(cluster, origin, connection.ended, afterMillis) !== null) return [];
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];
     if (isTls(connection.serverFirstBytes) && !isTls(connection.clientFirstBytes)) return [];
@@ -74,6 +75,20 @@ export const closings = derived((cluster): Closing[] => {
     const isDoubtful = mayBeEndedByStop(cluster, connection) || !wouldShowResponse(cluster, origin, connection.ended);
     return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? [] : [{ ...request, why, afterMillis }];
   });
+});
+
+function serverVersionKey({ server, apiKey }: Pick<Origin, 'server' | 'apiKey'>, apiVersion: number): string {
+  return `${server} ${apiKey} ${apiVersion}`;
+}
+
+/** The versions to which a server responded, if only with UNSUPPORTED_VERSION (KIP-511). They are not why it closes a connection. */
+const answeredVersions = derived(({ requests, profiles }) => {
+  const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
+  const keys = new Set(refused.map(({ origin, apiVersion }) => serverVersionKey(origin, apiVersion)));
+  for (const { served } of profiles.all())
+    for (const [server, versions] of served ?? [])
+      for (const [apiKey, version] of versions) keys.add(serverVersionKey({ server, apiKey }, version));
+  return keys;
 });
 
 /** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
@@ -127,6 +142,7 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (group
       title: message`requests to ${briefListener} ended in a reset on ${connections}`,
       text: [unanswered, message`a reset ended ${connections} to ${listener}`, delay, NO_TCP_EVIDENCE],
       about: atServers(cluster, [server]),
+      variant: why,
       count: closed.length,
       evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
       harm: why === 'stale' ? null : blockedDuring(origins),
