@@ -1,7 +1,6 @@
 import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
+import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, isNeverListed } from '../../entities/brokers.ts';
 import { failuresOf } from '../../entities/failures.ts';
@@ -9,11 +8,16 @@ import { aboutResource, type Finding, type Rule, type Sentences } from '../../fi
 import * as say from '../../findings/say.ts';
 import { coordinatedName, missingCoordinatorSentence } from '../../findings/wording/coordinators.ts';
 import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
-import { type LeaderMove, leaderMoves, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
+import { type LeaderMove, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
+import { causesOfMoves } from '../../inference/brokers/move-causes.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
-import { adminOperations } from '../../inference/requests/operations.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { PartitionState } from '../../model/topics.ts';
+
+type Variant = 'moved' | 'returned' | 'offline';
+
+/** The text lists the moves of at most this many old leaders separately. */
+const MAX_OLD_LEADERS = 3;
 
 const listingApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
@@ -32,23 +36,16 @@ export const leaderChanged: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed', 'log-dir-offline'],
   *find(cluster) {
-    const planned = indexed(adminOperations(cluster), (each) =>
-      each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
-    );
-    /** The outage, or the position of the admin request, that explains a move. */
-    const causeOf = ({ partition, from, to }: LeaderMove) => {
-      const outage = outageBehind(cluster, from.leader, to);
-      const requested = planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first;
-      // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
-      if (outage && requested && isAfter(outage.first, to.since) && elapsed(requested, to.since) < PROPAGATION_MILLIS) return requested;
-      return outage ?? requested ?? outageBehind(cluster, to.leader, to);
-    };
-    for (const [cause, all] of indexed(leaderMoves(cluster), causeOf)) {
+    const causes = causesOfMoves(cluster);
+    for (const [cause, all] of indexed(causes.keys(), (move) => causes.get(move))) {
       const failedNodeId = cause !== undefined && 'nodeId' in cause ? cause.nodeId : undefined;
-      for (const group of grouped(all, ({ to, oldLeader }) => [to.leader < 0, to.leader === failedNodeId, oldLeader.clusterId])) {
+      const variantOf = ({ to }: LeaderMove): Variant => (to.leader < 0 ? 'offline' : to.leader === failedNodeId ? 'returned' : 'moved');
+      for (const group of grouped(all, (move) => [variantOf(move), move.oldLeader.clusterId])) {
+        const variant = variantOf(group[0]);
         const shownBy = group.flatMap(({ to }) => to.sign?.first.apiKey ?? []);
         const finding: Finding = {
-          ...describe(cluster, group),
+          ...describe(cluster, group, variant),
+          variant,
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
           ...aboutResource(group[0].partition.topic),
@@ -112,23 +109,38 @@ function withCoordinators(cluster: Cluster, finding: Finding, states: readonly P
   };
 }
 
-/** Either all of `moves` end with a leader, or none does. */
-function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
+function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>, variant: Variant): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
   const partitions = unique(moves, ({ partition }) => partition);
   const topics = unique(partitions, ({ topic }) => topic);
   const oldLeaders = unique(moves, ({ oldLeader }) => oldLeader);
   const which = say.partitions(partitions);
   const newLeaders = unique(moves, ({ newLeader }) => newLeader).filter((broker) => broker !== null);
-  if (newLeaders.length > 0) {
+  if (variant !== 'offline') {
+    const what = variant === 'returned' ? message`moved back to ${say.brokers(newLeaders)}` : message`got a new leader`;
     return {
       // A capture rarely shows the leaders of all topics, both before and after a change.
-      title: message`${topics.length > 1 ? 'at least ' : ''}${which} got a new leader`,
-      text: [message`the leadership of ${which} moved from ${say.brokers(oldLeaders)} to ${say.brokers(newLeaders)}`],
+      title: message`${topics.length > 1 ? 'at least ' : ''}${which} ${what}`,
+      text: moveSentences(moves),
       about: { brokers: [...oldLeaders, ...newLeaders], topics },
     };
   }
   const lastLeaders = message`the last ${oldLeaders.length === 1 ? 'leader was' : 'leaders were'} ${say.brokers(oldLeaders)}`;
   return { title: message`${which} went offline`, ...describeOffline(cluster, moves, oldLeaders, lastLeaders) };
+}
+
+/** One sentence for all moves. If brokers both gave up and took over leaderships, one for each old leader. */
+function moveSentences(moves: NonEmpty<LeaderMove>): Sentences {
+  const newLeaders = new Set(moves.map(({ newLeader }) => newLeader));
+  const isExchange = moves.some(({ oldLeader }) => newLeaders.has(oldLeader));
+  const parts = [...indexed(moves, ({ oldLeader }) => isExchange && oldLeader).values()];
+  const rest = parts.length > MAX_OLD_LEADERS + 1 ? parts.splice(MAX_OLD_LEADERS).flat() : [];
+  const partitionsOf = (part: readonly LeaderMove[]) => say.partitions(part.map(({ partition }) => partition));
+  const from = (part: readonly LeaderMove[]) => say.brokers(part.map(({ oldLeader }) => oldLeader));
+  const to = (part: readonly LeaderMove[]) => say.brokers(part.flatMap(({ newLeader }) => newLeader ?? []));
+  return [
+    ...parts.map((part) => message`the leadership of ${partitionsOf(part)} moved from ${from(part)} to ${to(part)}`),
+    rest.length > 0 && message`${from(rest)} gave up the leadership of ${partitionsOf(rest)}`,
+  ];
 }
 
 function describeOffline(

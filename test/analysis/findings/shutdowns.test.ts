@@ -1,0 +1,72 @@
+import test from 'ava';
+import { connectionFrom, ordersMetadata, unanswered } from '../cluster-lab.ts';
+import { apiVersions, describe, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
+import { findingsIn } from '../rules/scene.ts';
+import { batch, produce } from '../traffic-lab.ts';
+
+const NOT_LEADER = 6;
+const server = '10.0.0.3:9092';
+const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } });
+const listed = (at: number, leaderEpoch: number, leaderId: number, isrNodes: number[], replicaNodes = [3, 1, 2]) =>
+  connectionFrom('ui', [ordersMetadata(at, { leaderId, leaderEpoch, isrNodes, replicaNodes })]);
+const untilStop = (...script: ScriptedExchange[]) => connectionFrom('app', script, { server, closedBy: 'server', closedAt: 30 });
+const restart = [
+  listed(0, 0, 3, [1, 2, 3]),
+  connectionFrom('app', [], { server, syn: 'refused', closedAt: 31 }),
+  connectionFrom('app', [describe(50, 'topic:orders', [])], { server }),
+];
+const shutdown = [...restart, untilStop(write(1), write(28, NOT_LEADER)), listed(28.5, 1, 1, [1, 2])];
+
+/** The code of each finding about replicas, and that of its cause. */
+async function links(connections: readonly ScriptedConnection[]): Promise<string[]> {
+  const rows = await findingsIn(connections);
+  return rows
+    .filter(({ code }) => code === 'isr-shrunk' || code === 'leader-changed')
+    .map(({ code, causedBy }) => `${code} < ${rows.find(({ id }) => id === causedBy)?.code ?? 'nothing'}`);
+}
+
+const LINKED = ['isr-shrunk < broker-stopped', 'leader-changed < broker-stopped'];
+
+// biome-ignore format: a table
+const cases: readonly (readonly [about: string, connections: readonly ScriptedConnection[], links: readonly string[]])[] = [
+  ['the move back two minutes after the restart', [...shutdown, listed(170, 2, 3, [1, 2, 3])], [...LINKED, 'leader-changed < broker-stopped']],
+  ['no later move to another broker', [...shutdown, listed(170, 2, 2, [1, 2, 3])], [...LINKED, 'leader-changed < nothing']],
+];
+
+for (const [about, connections, expected] of cases) {
+  test(`a controlled shutdown explains ${about}`, async (t) => {
+    t.deepEqual((await links(connections)).sort(), expected.toSorted());
+  });
+}
+
+test('leaders that leave a frozen broker are no symptom of the restart of their new leader', async (t) => {
+  const rows = await findingsIn('test/data/findings/frozen-after-a-restart.pcap.gz');
+  const moves = rows.filter(({ code, text }) => code === 'leader-changed' && text.includes('from broker 2'));
+  t.is(moves.length, 1);
+  t.notRegex(rows.find(({ id }) => id === moves[0]?.causedBy)?.title ?? '', /Broker 3/);
+});
+
+test('brokers that exchange leaderships get a sentence each', async (t) => {
+  const [row] = await findingsIn([listed(0, 0, 3, [1, 2, 3]), listed(20, 1, 1, [1, 2, 3]), listed(40, 2, 3, [1, 2, 3])]);
+  t.regex(row?.text ?? '', /^The leadership .* from broker 3 to broker 1\. The leadership .* from broker 1 to broker 3\.$/);
+});
+
+const hello = apiVersions(1, 'kgo', 'v1', 3);
+const closedAfter = (closedAt: number, ...script: ScriptedExchange[]) =>
+  connectionFrom('tool', script, { server, closedBy: 'server', closedAt });
+const tooNew = (at: number) => unanswered(describe(at, 'topic:orders', []));
+const codesIn = async (...connections: ScriptedConnection[]) => (await findingsIn(connections)).map(({ code }) => code);
+
+test('a connection that a stop closed is no refusal of its version', async (t) => {
+  const stopping = [untilStop(write(1), write(28, NOT_LEADER)), connectionFrom('app', [], { server, syn: 'refused', closedAt: 31 })];
+  t.true((await codesIn(...stopping, closedAfter(10, hello, tooNew(9.9)))).includes('version-refused'));
+  t.false((await codesIn(...stopping, closedAfter(30, hello, tooNew(29.9)))).includes('version-refused'));
+});
+
+test('a close is no refusal of a version that the broker answers at other times', async (t) => {
+  const refused = connectionFrom('other', [{ ...hello, response: { ...hello.response, errorCode: 35 } }], { server });
+  const offer = connectionFrom('other', [{ ...hello, version: 3 }], { server });
+  const closed = closedAfter(5, unanswered({ ...hello, at: 4.9 }));
+  t.true((await codesIn(offer, closed)).includes('version-refused'));
+  t.false((await codesIn(offer, refused, closed)).includes('version-refused'));
+});
