@@ -71,7 +71,7 @@ export interface Claim {
   readonly at: PacketId | null;
 }
 
-export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'severity' | 'see'> {
+export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'severity' | 'see' | 'routine'> {
   readonly title: string;
   readonly id: string;
   readonly causedBy: string | null;

@@ -66,7 +66,13 @@ function sortedByHarm(siblings: readonly Linked[]): Linked[] {
     linked.finding = withHarm(linked.finding, symptoms[0]?.finding.harm);
     return [linked, ...symptoms];
   });
-  return chains.sort(([one], [other]) => compareHarm(one.finding.harm, other.finding.harm)).flat();
+  return chains.sort(([one], [other]) => compareHarm(one.finding.harm, other.finding.harm) || noticeRank(one) - noticeRank(other)).flat();
+}
+
+/** The order of notices: possible problems, other specific findings, general slowness, and routine events. */
+function noticeRank({ rule, finding: { harm, doubt, routine } }: Linked): number {
+  if (harm || doubt) return 0;
+  return routine ? 3 : rule.isUnspecific ? 2 : 1;
 }
 
 function withHarm(cause: Finding, harm: Harm | null | undefined): Finding {

@@ -44,10 +44,10 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
   return all.filter((linked) => chosen.has(linked)).map((linked) => foundOf(linked, (each) => ids.get(each) as string, scope, packets));
 }
 
-/** Findings as people read them: equal ones are folded into one, which has the id of the first, and security risks come last. */
+/** Findings as people read them: those of one kind are folded into one, which has the id of the first, and security risks come last. */
 export function foldedFindings(all: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
   const originals = new Map(all.map((found) => [found.linked, found]));
-  const folds = fold([...originals.keys()]);
+  const folds = fold(scope.cluster, [...originals.keys()]);
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
   const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
   const isChanged = (each: Linked) => isFolded(each) || each.cause !== null;

@@ -190,6 +190,7 @@ export const answerOptions = {
 
 export const summaryOptions = {
   ...answerOptions,
+  full: flag('Output', "Print each finding separately and in full, and don't shorten tables"),
   rows: rowsOption<SummaryRow['type']>([
     'capture',
     'finding',

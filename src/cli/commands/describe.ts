@@ -67,6 +67,7 @@ async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, reco
     clock: (time) => cells.times.clock(time),
     explain: firstSentenceOn,
     maxRows: isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS,
+    listsAllFindings: parsed.full === true,
   });
   const view = {
     span: `${cells.times.isPart ? 'Part of the capture' : 'Capture'}: ${cells.times.span()}`,

@@ -2,7 +2,9 @@ import { useState } from 'preact/hooks';
 import { many } from '../../base/text/quantities.ts';
 import { OTHER_FAILURES } from '../../contract/description.ts';
 import { isSecurityRisk } from '../../contract/findings.ts';
+import { messageText, plain } from '../../contract/message.ts';
 import { type OverviewFailure, type OverviewFinding, unlinked } from '../../contract/overview.ts';
+import { routineLine } from '../../contract/routine.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
 import { usePage, withSymptoms } from '../context.ts';
@@ -21,14 +23,14 @@ const isCaptureIncomplete = ({ code }: OverviewFinding) => code === 'capture-inc
 /** The root causes, worst first, and at the end the security risks. These and `capture-incomplete` are never collapsed. */
 export function Findings() {
   const { report, view } = usePage();
-  const [isUnfolded, setUnfolded] = useState(false);
   const risks = report.findings.filter(isSecurityRisk);
-  const causes = report.findings.filter((finding) => finding.causedBy === null && !isSecurityRisk(finding));
+  const routine = report.findings.filter((finding) => finding.routine !== undefined);
+  const causes = report.findings.filter((finding) => finding.causedBy === null && !isSecurityRisk(finding) && !routine.includes(finding));
   const problems = causes.filter(isProblem).length;
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
   const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));
   const folded = causes.filter((cause) => !shown.includes(cause));
-  const isChosenFolded = folded.flatMap((cause) => withSymptoms(cause, report.findings)).some(({ id }) => id === view.finding);
+  const routineText = messageText(routineLine(routine.map((finding) => plain(finding.routine ?? ''))) ?? []);
   const { lost } = report.record;
   const isComplete =
     report.caveats.length + lossTexts(lost).length + undecryptedCount(report.record) === 0 && !report.findings.some(isCaptureIncomplete);
@@ -42,15 +44,27 @@ export function Findings() {
         </p>
       )}
       <FindingList findings={shown} opened={view.finding === '' ? shown[0] : undefined} />
-      {folded.length > 0 && (
-        <details open={isUnfolded || isChosenFolded} onToggle={({ currentTarget }) => setUnfolded(currentTarget.open)}>
-          <summary>{foldedText(folded)}</summary>
-          <FindingList findings={folded} />
-        </details>
-      )}
+      <Collapsed summary={foldedText(folded)} causes={folded} />
+      <Collapsed summary={routineText} causes={routine} />
       {report.failures.length > 0 && <Failures />}
       <FindingList findings={risks} opened={view.finding === '' && shown.length === 0 ? risks[0] : undefined} />
     </section>
+  );
+}
+
+/** One line that opens to these findings. It is open while one of them or of their symptoms is selected. */
+function Collapsed({ summary, causes }: { readonly summary: string; readonly causes: readonly OverviewFinding[] }) {
+  const { report, view } = usePage();
+  const [isOpen, setOpen] = useState(false);
+  if (causes.length === 0) return null;
+  const isChosen = causes.flatMap((cause) => withSymptoms(cause, report.findings)).some(({ id }) => id === view.finding);
+  return (
+    <details open={isOpen || isChosen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>
+        <bdi>{summary}</bdi>
+      </summary>
+      <FindingList findings={causes} />
+    </details>
   );
 }
 

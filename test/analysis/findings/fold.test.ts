@@ -55,17 +55,11 @@ test("a client's page folds its findings, and a broker's page has only its own",
   t.regex(await findingsOn('--resource', 'broker:1'), /^[^✖]*✖ +Broker 1 closed 9 connections [^✖;]*$/);
 });
 
-test('a fold of many findings names every broker', async (t) => {
-  const rows = await folded([listing, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
-  t.is(rows.length, 1);
-  t.regex(rows[0]?.title ?? '', /broker 1 .*; similar for brokers 2, 3, 4 and 4 more$/);
-  t.regex(rows[0]?.text ?? '', /The same applies to broker 2 \(10\.0\.0\.2:9092\), broker 3 .* and broker 8 \(10\.0\.0\.8:9092\)\.$/);
-  t.notRegex(rows[0]?.text ?? '', /Also/);
-});
-
-test('of many findings with different counts, two are quoted and the others are named', async (t) => {
+test('of many findings, two are quoted and the others are named', async (t) => {
   const more = [1.9, 1.95].map((at) => refused(1, at));
-  const [row] = await folded([listing, ...more, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
+  const [row, ...others] = await folded([listing, ...more, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
+  t.deepEqual(others, []);
+  t.regex(row?.title ?? '', /broker 1 .*; similar for brokers 2, 3, 4 and 4 more$/);
   t.regex(row?.text ?? '', /broker 2 .*broker 3 .* lists 5 more similar findings, about .*brokers 4, 5, 6, 7 and 8\.$/);
 });
 
@@ -116,4 +110,11 @@ test('refused connections to advertised loopback addresses are one symptom of th
   t.like(symptom, { code: 'connection-refused', causedBy: cause?.id, count: 78 });
   t.regex(symptom?.text ?? '', /^The client's own host refused 26 connections/);
   t.deepEqual(others, []);
+});
+
+test('summary --full and describe --full list each finding separately', async (t) => {
+  for (const words of [['summary'], ['describe', '--client-id', 'meter-gateway']]) {
+    const table = String((await runCli([...words, '-q', '-f', 'table', '--full', PLAIN_CLIENT])).stdout);
+    t.is(table.match(/✖ +Broker \d closed/g)?.length, 3);
+  }
 });

@@ -1,17 +1,20 @@
 import test from 'ava';
 import { fold } from '../../../src/analysis/findings/fold.ts';
+import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
 import { rules } from '../../../src/analysis/rules/index.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { findingCodes } from '../../../src/contract/findings.ts';
+import { PacketNames } from '../../../src/origin/instants.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
-import { analysed, findingsIn } from './scene.ts';
+import { findingsIn, modelOf } from './scene.ts';
 import { scenes } from './scenes.ts';
 import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';
 
 for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {
-    const analysis = await analysed(trigger);
+    const scope = await modelOf(trigger);
+    const analysis = foundIn(scope, new PacketNames(['-']));
     const all = analysis.map(({ row }) => row);
     const found = all.find((row) => row.code === code);
     if (found === undefined) return t.fail(`found only: ${all.map(({ text }) => text).join('\n')}`);
@@ -25,7 +28,7 @@ for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
       if (each.linked.symptoms.length === 0) t.deepEqual(unstatedNames(each), [], '`about` lacks what the text names');
     }
     const linked = analysis.map((each) => each.linked);
-    const shown = fold(linked).flatMap(({ members }) => members);
+    const shown = fold(scope.cluster, linked).flatMap(({ members }) => members);
     t.true(
       linked.every((each) => each.cause !== null || shown.includes(each)),
       'tables leave out a root finding',

@@ -52,6 +52,8 @@ export interface PageStyle {
   explain(resourceType: number, key: string): string | null;
   /** No table gets more rows than this, so that rows which can't be shown aren't built. */
   readonly maxRows: number;
+  /** Findings of one kind are listed separately, and so are routine events. */
+  readonly listsAllFindings?: boolean;
 }
 
 /** For callers that use the facts, but print no page. */

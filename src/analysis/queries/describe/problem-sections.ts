@@ -2,6 +2,7 @@ import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../
 import { OTHER_FAILURES, type Section } from '../../../contract/description.ts';
 import { isSecurityRisk } from '../../../contract/findings.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { routineLine } from '../../../contract/routine.ts';
 import { spanOf } from '../../../origin/instants.ts';
 import { brokersOf, countResponses, type Failure, type FailurePart } from '../../entities/failures.ts';
 import type { Linked } from '../../findings/link.ts';
@@ -55,26 +56,36 @@ export function findingsAbout({ findings: all }: PageFacts, subjects: Subjects |
 export function findingSection(facts: PageFacts, subjects: Subjects | null, used?: Subjects): Section {
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
-  const found = foldedFindings(findingsAbout(facts, subjects, used), facts.scope, facts.options.packets).filter(isListed);
+  const own = findingsAbout(facts, subjects, used);
+  const found = (facts.style.listsAllFindings ? own : foldedFindings(own, facts.scope, facts.options.packets)).filter(isListed);
   if (found.length === 0) return { title: 'Findings', note: plain('none, but only known faults are checked: others may show below') };
-  const timeOf = ({ linked: { finding } }: Found) =>
-    finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
-  const isProblem = ({ row }: Found) => row.severity === 'problem' && !isSecurityRisk(row);
+  const routineOf = ({ wording }: Found) => (facts.style.listsAllFindings ? null : wording.routine);
+  const lines = found.filter((each) => routineOf(each) === null).map((each) => findingLine(facts, each));
+  const routine = routineLine(found.map(routineOf).filter((event) => event !== null));
   return table(
     facts,
     'Findings',
-    found,
+    routine === null ? lines : [...lines, { mark: '•', words: routine } as const],
     [
-      { heading: '', of: (each) => plain(each.row.causedBy ? '└' : isProblem(each) ? '✖' : isSecurityRisk(each.row) ? '!' : '•') },
-      { heading: '', of: (each) => say.joined(' ', each.wording.title, timeOf(each)) },
+      { heading: '', of: ({ mark }) => plain(mark) },
+      { heading: '', of: ({ words }) => words },
     ],
     {
       note: facts.scope.filter ? plain('each is judged on the whole capture') : plain('with the times at which the capture shows them'),
       prose: true,
-      weightOf: ({ row }) => Number(row.severity === 'problem'),
-      toneOf: (each) => (isProblem(each) ? 'bad' : undefined),
+      weightOf: ({ mark }) => FINDING_WEIGHTS[mark],
+      toneOf: ({ mark }) => (mark === '✖' ? 'bad' : undefined),
     },
   );
+}
+
+/** By mark. A list that is too long loses its symptoms first. */
+const FINDING_WEIGHTS = { '✖': 2, '!': 2, '•': 1, '└': 0 };
+
+function findingLine(facts: PageFacts, { row, wording, linked: { finding } }: Found) {
+  const mark = row.causedBy ? '└' : isSecurityRisk(row) ? '!' : row.severity === 'problem' ? '✖' : '•';
+  const time = finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
+  return { mark, words: say.joined(' ', wording.title, time) } as const;
 }
 
 /** For an overview: the errors and failed connection attempts that its findings don't report. */

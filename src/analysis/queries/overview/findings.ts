@@ -30,6 +30,7 @@ function findingOf(context: OverviewContext, { linked: { rule, finding }, wordin
     see,
     title: context.text(wording.title),
     text: context.linked(wording.text),
+    ...(wording.routine && { routine: context.text(wording.routine) }),
     at: at && { capture: at.capture, number: at.number },
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
     subjects: [...new Set(subjectsOf(context, finding.about))],

@@ -57,6 +57,7 @@ export const answersSlow: Rule = {
       'CPU and request queue.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', 'follower-slow', ...networkCauses],
+  isUnspecific: true,
   *find(cluster) {
     for (const [fault, all] of waitsByFault(cluster)) {
       const group = all.filter(isLate);

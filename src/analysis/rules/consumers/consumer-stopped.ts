@@ -166,8 +166,15 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const duration = message`${hasShorter ? 'up to ' : ''}${say.duration(lengthOf(stall) * 1000)}`;
   const where = say.listed([...byTopic.values()].map(say.partitions));
   const effect = message`${say.group(group)} did not advance ${partitions.length === 1 ? message`from offset ${offset} ` : ''}in ${where} for ${duration}`;
+  // If one of several members owns all the partitions, its name says more than their topics do.
+  const { owner } = stall;
+  const isOneOfSeveral = partitions.length > 1 && membersOf(cluster, group).length > 1 && stalls.every((each) => each.owner === owner);
+  const briefWhere =
+    owner?.end === null && isOneOfSeveral
+      ? message`${say.counted(partitions.length, 'partition')} of ${memberName(cluster, owner)}`
+      : countedPartitions(partitions);
   return {
-    title: message`${say.group(group)} made no progress for ${duration} in ${countedPartitions(partitions)}`,
+    title: message`${say.group(group)} made no progress for ${duration} in ${briefWhere}`,
     text: [
       effect,
       delay !== null

@@ -1,9 +1,11 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { grouped, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
+import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { byService, services } from '../../findings/services.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { type Rise, riseOf } from '../../inference/trend.ts';
 import type { Sender } from '../../model/producers.ts';
@@ -12,6 +14,7 @@ import { instantAt } from '../../model/series.ts';
 const MIN_GROWTH_MILLIS = 3000;
 /** Older records would have expired in the producer (`message.timeout.ms` of librdkafka), so their timestamps must be event times. */
 const MAX_QUEUED_MILLIS = 300_000;
+const MAX_NAMED_SERVICES = 5;
 
 export const producerBacklog: Rule = {
   code: 'producer-backlog',
@@ -32,6 +35,7 @@ export const producerBacklog: Rule = {
       'delivery.timeout.ms is set lower than linger.ms plus request.timeout.ms.',
   },
   causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkCauses, 'answers-slow'],
+  isUnspecific: true,
   *find(cluster) {
     const backlogs = [...cluster.producers.senders.values()]
       .flatMap((sender) => backlogOf(sender) ?? [])
@@ -48,15 +52,26 @@ export const producerBacklog: Rule = {
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
           end && same.every(hasCleared) && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
         ],
+        peak: growth,
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),
         last: instantAt((end ?? latest).time),
         proof: origin.first,
         evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
-        harm: end ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
-        subjects: clients,
+        harm: end || growth < TIMEOUT_MILLIS ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
+        subjects: [...clients, ...unique(origins, ({ server }) => server)],
       });
     }
+  },
+  sumUp(findings, cluster) {
+    const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => cluster.clients.of(id, host));
+    const { length } = byService(cluster, clients, (client) => client);
+    const names = services(cluster, clients, MAX_NAMED_SERVICES);
+    const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
+    return {
+      title: message`the producers of ${length === 1 ? names : say.counted(length, 'service')} built up a backlog of up to ${growth}`,
+      text: [message`records of ${names} waited longer and longer for their acknowledgment`],
+    };
   },
 };
 

@@ -1,0 +1,65 @@
+import test from 'ava';
+import { runInProcess } from '../../helpers/run-cli.ts';
+import { captureFile, removeCaptures } from '../../page/incident.ts';
+import { connectionFrom, ordersMetadata } from '../cluster-lab.ts';
+import { range } from '../group-lab.ts';
+import { alter, captureOf, describe, type ScriptedConnection, timeAt } from '../lab.ts';
+import { findingsIn } from '../rules/scene.ts';
+import { batch, produce } from '../traffic-lab.ts';
+
+test.after.always(removeCaptures);
+
+/** The findings that a command prints on a terminal. */
+async function screen(capture: string | readonly ScriptedConnection[], ...words: string[]): Promise<string> {
+  const path = typeof capture === 'string' ? capture : captureFile(captureOf(...capture));
+  const { stdout } = await runInProcess([...words, '-q', '--no-color', '--no-pager', path], { columns: 100, rows: 50 });
+  return /^(What stands out|Findings).*\n(( .*)?\n)+/m.exec(String(stdout))?.[0] ?? '';
+}
+
+/** A producer whose records are `growth` seconds older after 20 requests, each of which takes 1.2 s. */
+function backlog(clientId: string, host: number, growth: number): ScriptedConnection {
+  const script = Array.from({ length: 21 }, (_, n) => {
+    const records = [batch(1, { timestamp: Date.parse(timeAt(n * 1.5)) - 50 * growth * n })];
+    return produce(n * 1.5, { 'orders-0': { records } }, { takes: 1.2 });
+  });
+  return connectionFrom(clientId, script, { client: `10.0.1.${host}:40000` });
+}
+
+const monitor = connectionFrom('monitor', [ordersMetadata(0)]);
+const probes = range(3).map((index) => connectionFrom('probe', [], { closedAt: index + 1 }));
+const producers = [backlog('cart-st2wdfsjm-6r9qg', 1, 6), backlog('cart-st2wdfsjm-bbk97', 2, 9), backlog('pricing', 3, 7)];
+
+test('the backlogs under one cause are one entry by service, and separate rows', async (t) => {
+  const text = await screen([monitor, ...producers], 'summary');
+  t.regex(
+    text,
+    /└ {2}The producers of 2 services built up a backlog of up to 9 s\n.*\n +Records of cart-\* \(2 pods\) and "pricing" waited/,
+  );
+  t.is(text.match(/producer-backlog/g)?.length, 1);
+  t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);
+});
+
+test('a backlog of less than five seconds makes slow responses no problem, and they follow a specific notice', async (t) => {
+  const change = connectionFrom('ops', [describe(1, 'topic:orders', []), alter(2, 'topic:orders', [['segment.ms', 0, '60000']])]);
+  const rows = await findingsIn([monitor, ...probes, backlog('pricing', 3, 4), change]);
+  t.deepEqual(
+    rows.map(({ severity, code }) => `${severity} ${code}`),
+    ['notice config-changed', 'notice answers-slow', 'notice producer-backlog', 'notice health-checks'],
+  );
+});
+
+for (const command of ['summary', 'describe']) {
+  test(`${command} lists routine events on one line, unless it is asked for all`, async (t) => {
+    t.regex(await screen([monitor, ...probes], command), /^.*\n +• +Routine: health checks from host 10\.0\.0\.9\.\n\n?$/);
+    t.regex(await screen([monitor, ...probes], command, '--full'), /opened 3 empty connections/);
+  });
+}
+
+test('many findings fit one screen, which has every root problem', async (t) => {
+  const file = 'test/data/findings/killed-after-an-election.pcap.gz';
+  const text = await screen(file, 'summary');
+  const problems = (await findingsIn(file)).filter(({ severity }) => severity === 'problem');
+  t.is(text.match(/✖/g)?.length, problems.length);
+  t.true(text.split('\n').length <= 52, text);
+  t.regex(text, /All findings: kafka-dissect summary --full/);
+});
