@@ -8,6 +8,8 @@ import type { ConfigEdit, ConfigValue } from './values.ts';
 
 /** How long a broker may still report a value that has been replaced. */
 export const MAX_LAG_MILLIS = 60_000;
+/** How far the clocks of two capture points, or of a capture and the controller, are expected to differ, with the delay between them. */
+export const MAX_CLOCK_OFFSET_MILLIS = 6000;
 /** How many earlier writes or changes of a resource are searched for a match. */
 export const LOOK_BACK = 64;
 
@@ -17,6 +19,8 @@ export interface ConfigResource extends Resource {
   /** New results are never merged into the descriptions before this index, because something changed after them. */
   openFrom: number;
   writes: ConfigWrite[];
+  /** The accepted DeleteTopics requests, which have no edits. */
+  deletions: ConfigWrite[];
   records: LogRecord[];
 }
 
@@ -47,10 +51,12 @@ export interface ResourceDescription extends AtCluster {
   otherClients: Map<string | null, number> | null;
 }
 
-/** One resource of an AlterConfigs, IncrementalAlterConfigs or CreateTopics request. */
+/** One resource of an AlterConfigs, IncrementalAlterConfigs, CreateTopics or DeleteTopics request. */
 export interface ConfigWrite extends Origin, AtCluster {
   server: Server;
   readonly apiVersion: number;
+  /** The number of its connection in its capture. */
+  readonly stream: number;
   readonly correlationId: number;
   readonly validateOnly: boolean;
   readonly resource: Resource;
@@ -88,7 +94,15 @@ export interface MetadataLog {
   skewMillis: number;
 }
 
-/** A ConfigRecord, or with a null key a RemoveTopicRecord. */
+/** A part of the metadata log that the capture has without a gap. */
+export interface LogRun {
+  readonly firstOffset: number;
+  nextOffset: number;
+  /** The packet with its last record. */
+  last: PacketPosition;
+}
+
+/** A ConfigRecord, or with a null key a TopicRecord or a RemoveTopicRecord. */
 export interface LogRecord {
   readonly log: MetadataLog;
   readonly key: string | null;
@@ -98,6 +112,21 @@ export interface LogRecord {
   readonly offset: number | null;
   /** The packet that carried it, with the record's timestamp. */
   readonly at: PacketPosition;
+  /** It is a TopicRecord, or a config that the topic was created with. */
+  readonly isOfCreation: boolean;
+  /** The first exchange that carried it. */
+  readonly fetch: Origin;
+  /** Null if it isn't known whether the capture has the records that follow. */
+  readonly run: LogRun | null;
+  /** The request that caused it, and for a ConfigRecord the edit of that request. Both are set by `matchRequests`. */
+  request: ConfigWrite | null;
+  edit: ConfigEdit | null;
+}
+
+/** About when a record was written, by the capture's clock. Its timestamp is rounded down to a millisecond. */
+export function writtenAt({ at, log }: LogRecord): PacketPosition {
+  const millis = at.nanos / 1e6 + log.skewMillis + 1;
+  return { ...at, seconds: at.seconds + Math.floor(millis / 1000), nanos: Math.round((millis - Math.floor(millis / 1000) * 1000) * 1e6) };
 }
 
 /** A request, and what it did to a config. */
@@ -113,8 +142,8 @@ export interface ConfigChange {
   from: ConfigValue;
   to: ConfigValue;
   isSecret: boolean;
-  /** `RESET`: an AlterConfigs left the key out. Null where the request isn't in the capture. */
-  readonly op: ConfigEdit['op'] | 'RESET' | 'CREATE' | null;
+  /** `RESET`: an AlterConfigs left the key out. `CREATE`: the topic is new. Otherwise null where the request isn't in the capture. */
+  op: ConfigEdit['op'] | 'RESET' | 'CREATE' | null;
   effect: ConfigEffect;
   readonly by: ConfigWrite | null;
   readonly edit: ConfigEdit | null;
@@ -137,6 +166,8 @@ export interface ConfigChange {
   /** The nearest changes of the same config that had an effect. */
   previous: ConfigChange | null;
   next: ConfigChange | null;
+  /** The time to sort by instead of `at`, if the change took effect after one with a later time. */
+  sortedAt?: PacketPosition;
 }
 
 /** Whether a change altered the config, or may have. */

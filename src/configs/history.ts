@@ -1,8 +1,9 @@
 // configs/ derives what each config was at any time, and who changed it. Its input is what DescribeConfigs responses, config requests and
 // KRaft's metadata log say (facts.ts):
 //
-//   facts ─▶ the levels that they show (levels.ts) ─▶ the history of each level (level-history.ts) ─▶ the levels of a cluster
-//   (cluster-levels.ts) ─▶ the changes of each config (key-changes.ts), and its last value (last-values.ts)
+//   facts ─▶ the order of the writes (updates.ts), and the levels that responses show (levels.ts) ─▶ the history of each level
+//   (level-history.ts) ─▶ the levels of a cluster (cluster-levels.ts) ─▶ the changes of each config (key-changes.ts), and its last value
+//   (last-values.ts)
 
 import { countWhile, grouped, indexed } from '../base/collections.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../origin/instants.ts';
@@ -18,6 +19,7 @@ import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, MAX_LAG_
 import { KeyChanges } from './key-changes.ts';
 import { type Configured, type LastConfig, lastConfigsOf } from './last-values.ts';
 import { justAfter, type Moment, THE_END } from './level.ts';
+import { matchRequests } from './logged-requests.ts';
 import { changingKeys } from './replay.ts';
 import { SecretClassifier } from './secret-classifier.ts';
 import { ConfigServers } from './servers.ts';
@@ -57,11 +59,13 @@ export class ConfigHistory {
 
   constructor(resources: readonly ConfigResource[], brokers: Topology) {
     this.#resources = resources;
-    for (const { type, name, descriptions, writes } of resources) {
+    for (const { type, name, descriptions, writes, deletions } of resources) {
       inOrder(writes);
+      inOrder(deletions);
       if (type === BROKER && name !== '') for (const { server } of descriptions) this.describedBrokers.set(server, name);
     }
     this.servers = new ConfigServers(resources, brokers);
+    matchRequests(resources, this.servers);
     this.secrecy = new SecretClassifier(resources);
   }
 
@@ -174,7 +178,9 @@ export class ConfigHistory {
 /** Links the changes of one config. A change without effect is kept only if a request named the key. */
 function linked(changes: readonly ConfigChange[], isSecret: boolean, isIgnored: boolean): ConfigChange[] {
   let previous: ConfigChange | null = null;
-  for (const change of changes) {
+  for (const [index, change] of changes.entries()) {
+    const before = changes[index - 1];
+    if (before !== undefined && isAfter(orderOf(before), change.at)) change.sortedAt = orderOf(before);
     change.isSecret = isSecret;
     if (isIgnored && change.to.isSet) change.effect = 'not-applied';
     change.previous = previous;
@@ -194,9 +200,8 @@ function compareChanges(one: ConfigChange, other: ConfigChange): number {
   return compareTimes(orderOf(one), orderOf(other)) || (isInherited ? compareTimes(one.notAfter, other.notAfter) : 0);
 }
 
-/** The time by which a change is sorted. A request that took effect after a later request sorts after that one. */
-function orderOf({ at, previous }: ConfigChange): PacketPosition {
-  return previous !== null && isAfter(previous.at, at) ? previous.at : at;
+function orderOf({ at, sortedAt }: ConfigChange): PacketPosition {
+  return sortedAt ?? at;
 }
 
 /** After this long, people and data depend on the new value, so going back is an ordinary change and not an undo. */

@@ -5,12 +5,20 @@ import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { type Cause, type ConfigChange, isOnlyDescribed, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS } from './facts.ts';
+import {
+  type Cause,
+  type ConfigChange,
+  isOnlyDescribed,
+  LOOK_BACK,
+  type LogRecord,
+  MAX_CLOCK_OFFSET_MILLIS,
+  MAX_LAG_MILLIS,
+} from './facts.ts';
 import { type Doubt, Level, type LevelChange } from './level.ts';
 import type { ConfigServers } from './servers.ts';
 import { isPlaceholder } from './synonyms.ts';
-import { afterEdit, agree, type ConfigValue, completed, mayResultFrom, stored, UNKNOWN } from './values.ts';
-import { isCreation } from './writes.ts';
+import { afterEdit, agree, type ConfigEdit, type ConfigValue, completed, mayResultFrom, stored, UNKNOWN } from './values.ts';
+import { isAccepted, isCreation } from './writes.ts';
 
 /** The state of a level, as one response shows it. */
 export interface Report {
@@ -30,11 +38,12 @@ const ONLY: Readonly<Record<ConfigEvidence, readonly ConfigEvidence[]>> = {
   'metadata-log': ['metadata-log'],
   described: ['described'],
 };
+const ACCEPTED_AND_LOGGED: readonly ConfigEvidence[] = ['accepted', 'metadata-log'];
 const NONE: readonly never[] = [];
 
 /**
- * Derives the changes of one level from its facts, which must be added in order of time. An accepted request is a change. A metadata
- * record or a response confirms a recent change to the same state, and counts as a change of its own only if there is none.
+ * Derives the changes of one level from its facts, which must be added in order. A metadata record or an accepted request is a change. A
+ * response confirms a recent change to the same state, and counts as a change of its own only if there is none.
  */
 export class LevelHistory {
   /** The state now, and where it was last seen. */
@@ -57,6 +66,8 @@ export class LevelHistory {
   #isStated = false;
   /** The value of `#isStated` before the last change. */
   #wasStated = false;
+  /** When the topic was deleted, as long as nothing is known of a new one. */
+  #deletedAt: PacketPosition | null = null;
 
   constructor(resource: Resource, key: string, source: number, servers: ConfigServers) {
     this.#resource = resource;
@@ -80,14 +91,60 @@ export class LevelHistory {
     );
   }
 
+  /** A request without a record for this key. */
   accepted(cause: Cause): void {
     const { edit, write } = cause;
+    const from = this.#stateBefore(edit);
+    const state = this.#keepsPlaceholder(edit, from) ? from : afterEdit(this.#resource, edit, from);
+    this.#add(from, write.first, { state, server: write.server, at: write.last }, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
+  }
+
+  /** A record of the metadata log, with its request if the capture has that. `time` is its place among the responses. */
+  logged({ log: { server }, value, at, request: write, edit, isOfCreation }: LogRecord, time: PacketPosition): void {
+    const cause = write && edit && { write, edit };
+    const shown = this.#takeEarlyChange(stored(this.#resource, value), time, cause ? MAX_CLOCK_OFFSET_MILLIS : MAX_LAG_MILLIS);
+    const known = shown?.from ?? this.#stateBefore(edit);
+    // An AlterConfigs has a record for a key that it leaves out only if that key was set.
+    const from = edit?.op === 'REPLACE_ALL' && value === null && !known.isSet ? { ...UNKNOWN, isSet: true } : known;
+    const state = shown?.to ?? (edit && this.#keepsPlaceholder(edit, from) ? from : stored(this.#resource, value));
+    const isAnswered = write !== null && isAccepted(write);
+    const change = this.#add(from, at, { state, server, at: isAnswered ? write.last : at }, 'metadata-log', cause);
+    if (isAnswered) change.evidence = ACCEPTED_AND_LOGGED;
+    if (isOfCreation) change.op = 'CREATE';
+    if (shown !== null) [change.evidence, change.shownAt] = [change.evidence.concat('described'), shown.shownAt];
+  }
+
+  /** Sets the first known state from a snapshot of the metadata log. */
+  restored(report: Report): void {
+    this.#current ??= report;
+  }
+
+  /** The topic was deleted, and the capture doesn't show whether it was created again. */
+  deleted(at: PacketPosition): void {
+    this.#deletedAt = at;
+    this.#beginDoubt(at);
+  }
+
+  /** The state that a write replaces. `edit` is null if its request isn't in the capture. */
+  #stateBefore(edit: ConfigEdit | null): ConfigValue {
+    if (this.#deletedAt !== null) return UNKNOWN;
     // If a request is repeated because its response was lost, one of the two made the change.
-    const isRetry = this.#unconfirmed?.edit.op === edit.op && this.#unconfirmed.edit.value === edit.value;
-    const from = this.#doubts.at(-1)?.last === null && !isRetry ? UNKNOWN : this.state;
-    const keepsPlaceholder = isPlaceholder(edit.value) && from.isSet && this.#changes.at(-1)?.edit?.value === edit.value;
-    const state = keepsPlaceholder ? from : afterEdit(this.#resource, edit, from);
-    this.#add(from, write.first, { state, server: write.server, at: write.last }, 'accepted', cause);
+    const isRetry = edit === null || (this.#unconfirmed?.edit.op === edit.op && this.#unconfirmed.edit.value === edit.value);
+    return this.#doubts.at(-1)?.last === null && !isRetry ? UNKNOWN : this.state;
+  }
+
+  /** Whether an edit repeats a placeholder, so that the value which a broker resolved it to still holds. */
+  #keepsPlaceholder({ value }: ConfigEdit, from: ConfigValue): boolean {
+    return isPlaceholder(value) && from.isSet === true && this.#changes.at(-1)?.edit?.value === value;
+  }
+
+  /** Removes and returns the last change, if a response showed it at most `maxMillis` before its record. Their clocks may differ. */
+  #takeEarlyChange(state: ConfigValue, time: PacketPosition, maxMillis: number): LevelChange | null {
+    const latest = this.#changes.at(-1);
+    if (!latest || !isOnlyDescribed(latest) || !matches(latest.to, state) || elapsed(latest.notAfter, time) > maxMillis) return null;
+    this.#changes.pop();
+    this.#current &&= { ...this.#current, state: latest.from };
+    return latest;
   }
 
   /** Sets the first known state from an AlterConfigs or CreateTopics request that left this key out. The state before it is unknown. */
@@ -104,31 +161,9 @@ export class LevelHistory {
     if (effectBetween(before, after) !== 'none') this.#beginDoubt(this.#current && cause.write.first);
   }
 
-  logged({ log: { server }, value, offset, at }: LogRecord, time: PacketPosition): void {
-    const state = stored(this.#resource, value);
-    if (offset === null) {
-      this.#current ??= { state, server, at: time };
-      return;
-    }
-    const isOpen = (change: ConfigChange) =>
-      !change.evidence.includes('metadata-log') && matches(change.to, state) && !(elapsed(change.notAfter, time) > MAX_LAG_MILLIS);
-    // A request that changes nothing need not have a record, so prefer one that changed the level.
-    const open = this.#changes.slice(-LOOK_BACK).filter(isOpen);
-    const change = open.findLast(({ from }) => from.isSet === null || !agree(from, state)) ?? open.at(-1);
-    if (change === undefined) {
-      // The record shows that an AlterConfigs removed an override that nothing else in the capture had shown.
-      if (value === null && this.#changes.length === 0 && this.#unconfirmed?.edit.op === 'REPLACE_ALL')
-        this.#current = { state: { ...UNKNOWN, isSet: true }, server, at };
-      this.#add(this.state, at, { state, server, at }, 'metadata-log', null);
-    } else {
-      if (change.by === null) [change.notBefore, change.notAfter] = [at, at];
-      if (this.#changes.at(-1)?.evidence.includes('metadata-log')) this.#reorderConcurrentWrites(change);
-      this.#confirm(this.#changes.lastIndexOf(change), 'metadata-log', { state, server, at: time });
-    }
-  }
-
   /** Returns false if the report was ignored. */
   described(report: Report): boolean {
+    if (this.#deletedAt !== null) this.#describedAfterDeletion(report, this.#deletedAt);
     const latest = this.#changes.at(-1);
     // If no broker has ever listed an accepted value, they may be hiding it. Its absence then doesn't mean that it was deleted.
     if (report.isAbsent && latest?.to.isSet && latest.shownAt === null) return false;
@@ -146,6 +181,12 @@ export class LevelHistory {
     if (isEarlyContradiction && !this.#isCorroborated(report, latest)) this.#leaveUndecided(report, latest.at);
     else if (matches(this.state, report.state)) this.#noteAgreement(report);
     return true;
+  }
+
+  /** A broker may describe a topic for a moment after its deletion. Another state, or a later response, is of a new topic. */
+  #describedAfterDeletion(report: Report, deletedAt: PacketPosition): void {
+    if (!matches(this.state, report.state)) this.#add(this.state, deletedAt, report, 'described', null).op = 'CREATE';
+    else if (elapsed(deletedAt, report.at) >= PROPAGATION_MILLIS) this.#deletedAt = null;
   }
 
   #leaveUndecided(report: Report, since: PacketPosition): void {
@@ -181,7 +222,7 @@ export class LevelHistory {
     const isRepeat = before !== null && matches(before.state, state);
     if (isSettled && rival && latest && matches(rival.to, state) && !matches(latest.to, state)) this.#reorderConcurrentWrites(rival);
     const shown = this.#shownBy(report, applied, isSettled);
-    if (shown >= 0) this.#confirm(shown, 'described', report);
+    if (shown >= 0) this.#confirm(shown, report);
     // After changes from A to B to A in quick succession, a broker that reports A may not have applied B yet.
     const isAmbiguous =
       !isSettled &&
@@ -256,11 +297,11 @@ export class LevelHistory {
     else [change.contradictedAt, change.contradiction, this.#current] = [report.at, report.state, report];
   }
 
-  #confirm(index: number, evidence: ConfigEvidence, report: Report): void {
+  #confirm(index: number, report: Report): void {
     const [change, next] = this.#changes.slice(index, index + 2) as [LevelChange, LevelChange?];
-    const isFirst = !change.evidence.includes(evidence);
-    if (isFirst) change.evidence = change.evidence.concat(evidence);
-    if (isFirst && evidence === 'described') [change.shownAt, change.contradictedAt, change.contradiction] = [report.at, null, null];
+    const isFirst = !change.evidence.includes('described');
+    if (isFirst) change.evidence = change.evidence.concat('described');
+    if (isFirst) [change.shownAt, change.contradictedAt, change.contradiction] = [report.at, null, null];
     if (isFirst || change.to.value === null || isPlaceholder(change.to.value)) {
       change.to = merged(report.state, change.to);
       if (next !== undefined && next.from !== UNKNOWN) next.from = change.to;
@@ -270,10 +311,14 @@ export class LevelHistory {
     this.#current = { ...report, state: change.to };
   }
 
-  /** Swaps the last two changes if their requests were in flight together: `winner` was sent first, but took effect last. */
+  /**
+   * Swaps the last two changes if their requests were in flight together, and a response shows that `winner` took effect last. The order of
+   * the metadata log stands.
+   */
   #reorderConcurrentWrites(winner: LevelChange): void {
     const loser = this.#changes.at(-1);
     if (this.#changes.at(-2) !== winner || !winner.by || !loser?.by || isAfter(loser.notBefore, winner.notAfter)) return;
+    if (winner.evidence.includes('metadata-log') && loser.evidence.includes('metadata-log')) return;
     [loser.from, winner.from] = [winner.from, loser.to];
     this.#changes.splice(-2, 2, loser, winner);
   }
@@ -330,6 +375,7 @@ export class LevelHistory {
     this.#changes.push(change);
     this.#current = { ...report, server };
     this.#endDoubt(by?.first ?? notAfter);
+    this.#deletedAt = null;
     [this.#unconfirmed, this.#wasStated, this.#isStated] = [null, this.#isStated, !report.isInferred];
     return change;
   }

@@ -35,9 +35,10 @@ export interface Doubt {
   last: PacketPosition | null;
 }
 
-/** The time from which a level is known to have the result of a change. */
-export function effectiveFrom({ by, at, notAfter }: ConfigChange): PacketPosition {
-  return by === null ? notAfter : at;
+/** The time from which a level is known to have the result of a change. A response on another clock may show it before its request. */
+export function effectiveFrom({ by, at, notAfter, shownAt }: ConfigChange): PacketPosition {
+  const time = by === null ? notAfter : at;
+  return shownAt !== null && isAfter(time, shownAt) ? shownAt : time;
 }
 
 /**

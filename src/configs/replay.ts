@@ -3,13 +3,14 @@ import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { BROKER } from '../protocol/schema/enums.ts';
 import type { ConfigSet } from './config-set.ts';
-import type { ConfigResource, ConfigWrite, LogRecord, ResourceDescription } from './facts.ts';
+import { type ConfigResource, type ConfigWrite, type LogRecord, type ResourceDescription, writtenAt } from './facts.ts';
 import { type Level, NO_VALUE } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';
 import { type Observation, observationsOf, varyingKeys } from './series.ts';
 import type { ConfigServers } from './servers.ts';
-import { isClusterDefault, isSetOnBrokers, ownSource, reported, UNSET } from './values.ts';
-import { isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
+import { timeOf, type Update, updatesOf } from './updates.ts';
+import { isClusterDefault, isSetOnBrokers, ownSource, reported, stored, UNSET } from './values.ts';
+import { isAccepted, isCreation, leftOut, replacesAll } from './writes.ts';
 
 /** One key of one resource. */
 export interface ReplayedKey {
@@ -32,19 +33,16 @@ export function replay(
 ): Map<string, ReplayedKey> {
   if (keys.size === 0) return new Map();
   const replayer = new Replayer(resource, keys, servers);
+  const updates = updatesOf(resource);
+  const snapshot = resource.records.filter(({ offset }) => offset === null);
   const events = [
-    ...resource.writes.map((write) => ({ at: write.first, play: () => replayer.written(write) })),
-    ...inLogOrder(resource.records).map((record) => ({ at: capturedAt(record), play: () => replayer.logged(record) })),
+    ...snapshot.map((record) => ({ at: writtenAt(record), play: () => replayer.restored(record) })),
+    ...updates.map((update, index) => ({ at: update.at, play: () => replayer.updated(update, updates[index + 1]) })),
     ...observationsOf(resource.descriptions).map((observation) => ({ at: observation.at, play: () => replayer.described(observation) })),
     ...[...keys].flatMap((key) => inferred(key).map((report) => ({ at: report.at, play: () => replayer.inferred(key, report) }))),
   ];
   for (const { play } of events.sort((one, other) => compareTimes(one.at, other.at))) play();
   return replayer.finish();
-}
-
-/** Sorted by offset, with the records of snapshots first. */
-export function inLogOrder(records: readonly LogRecord[]): LogRecord[] {
-  return records.toSorted((one, other) => (one.offset ?? -1) - (other.offset ?? -1));
 }
 
 /** The keys that may have changed. For most topics there is none. */
@@ -76,12 +74,6 @@ function sometimesListed(descriptions: readonly ResourceDescription[]): string[]
   return [...dynamic].filter((key) => absent.has(key) || (counts.get(key) ?? 0) !== complete.size);
 }
 
-/** When a record was written, by the capture's clock. Its timestamp is rounded down to a millisecond. */
-function capturedAt({ at, log }: LogRecord): PacketPosition {
-  const millis = at.nanos / 1e6 + log.skewMillis + 1;
-  return { ...at, seconds: at.seconds + Math.floor(millis / 1000), nanos: Math.round((millis - Math.floor(millis / 1000) * 1000) * 1e6) };
-}
-
 interface KeyState {
   readonly history: LevelHistory;
   readonly reports: Report[];
@@ -100,6 +92,8 @@ class Replayer {
   readonly #overridden = new Set<string>();
   /** Keys that were written or shown since the last complete description. */
   readonly #mentioned = new Set<string>();
+  /** Keys that have had a fact since the topic was last deleted. */
+  readonly #shownSinceDeletion = new Set<string>();
   /** The last complete description from each server. */
   readonly #listed = new Map<Server, ConfigSet>();
   /** How many complete descriptions of a broker have begun, and how many have ended. */
@@ -120,18 +114,44 @@ class Replayer {
     );
   }
 
-  written(write: ConfigWrite): void {
-    if (!mayBeApplied(write)) return;
+  /** The overrides of a deleted topic are kept if the next update creates it again, to be compared with those of the new topic. */
+  updated(update: Update, next: Update | undefined): void {
+    const { kind, write, records, at } = update;
+    if (kind === 'deletion') {
+      if (next?.kind !== 'creation') this.#deleted(timeOf(update));
+      return;
+    }
+    for (const record of records) if (record.key !== null) this.#logged(record.key, record, at);
+    const recorded = new Set(records.map(({ key }) => key));
+    if (write !== null) this.#written(write, recorded);
+    else if (kind === 'creation') {
+      const [first] = records;
+      for (const key of [...this.#overridden]) if (!recorded.has(key)) this.#logged(key, { ...first, key, value: null }, at);
+      this.#omitted('request', ({ history }) => history.cleared({ state: UNSET, server: first.log.server, at: first.at }, null));
+    }
+  }
+
+  restored(record: LogRecord): void {
+    const report = { state: stored(this.#resource, record.value), server: record.log.server, at: writtenAt(record) };
+    if (record.key !== null) this.#update(record.key, ({ history }) => history.restored(report));
+  }
+
+  #logged(key: string, record: LogRecord, at: PacketPosition): void {
+    this.#mentioned.add(key);
+    this.#update(key, ({ history }) => history.logged(record, at));
+  }
+
+  /** Applies the edits of a request, except those that its records have already given. */
+  #written(write: ConfigWrite, recorded: ReadonlySet<string | null>): void {
     const { edits, created, server, last: at } = write;
+    const isApplied = isAccepted(write) || recorded.size > 0;
     const named = new Set(edits.map(({ key }) => key));
     const others = replacesAll(write) ? [...this.#overridden].filter((key) => !named.has(key)) : [];
-    for (const edit of [...edits, ...others.map(leftOut)]) {
+    for (const edit of [...edits, ...others.map(leftOut)].filter(({ key }) => !recorded.has(key))) {
       this.#mentioned.add(edit.key);
-      this.#update(edit.key, ({ history }) =>
-        isAccepted(write) ? history.accepted({ write, edit }) : history.mayHaveChanged({ write, edit }),
-      );
+      this.#update(edit.key, ({ history }) => (isApplied ? history.accepted({ write, edit }) : history.mayHaveChanged({ write, edit })));
     }
-    if (!replacesAll(write) || !isAccepted(write)) return;
+    if (!replacesAll(write) || !isApplied) return;
     this.#omitted('request', ({ history }, key) =>
       history.cleared({ state: UNSET, server, at }, isCreation(write) ? null : { write, edit: leftOut(key) }),
     );
@@ -141,8 +161,10 @@ class Replayer {
       );
   }
 
-  logged(record: LogRecord): void {
-    if (record.key !== null) this.#update(record.key, ({ history }) => history.logged(record, capturedAt(record)));
+  #deleted(at: PacketPosition): void {
+    this.#omissions.delete('request');
+    for (const key of this.#shownSinceDeletion) this.#states.get(key)?.history.deleted(at);
+    this.#shownSinceDeletion.clear();
   }
 
   inferred(key: string, report: Report): void {
@@ -198,6 +220,7 @@ class Replayer {
     } else if (state.listings < this.#listings.ended) this.#omissions.get('description')?.(state, key);
     state.listings = this.#listings.begun;
     update(state);
+    this.#shownSinceDeletion.add(key);
     if (state.history.state.isSet) this.#overridden.add(key);
     else this.#overridden.delete(key);
   }

@@ -62,12 +62,13 @@ export class ConfigServers {
     if (this.#clusterIds.length < 2 && this.#withDuplicateIds.size === 0) return new Map([[this.#clusterIds[0] ?? '', resource]]);
     const parts = new Map<string, ConfigResource>();
     const partOf = (server: Server) => {
-      const part = parts.get(this.clusterOf(server)) ?? { ...resource, descriptions: [], writes: [], records: [] };
+      const part = parts.get(this.clusterOf(server)) ?? { ...resource, descriptions: [], writes: [], deletions: [], records: [] };
       parts.set(this.clusterOf(server), part);
       return part;
     };
     for (const description of resource.descriptions) partOf(description.server).descriptions.push(description);
     for (const write of resource.writes) partOf(write.server).writes.push(write);
+    for (const deletion of resource.deletions) partOf(deletion.server).deletions.push(deletion);
     for (const record of resource.records) partOf(record.log.server).records.push(record);
     return parts.size === 1 ? new Map([...parts.keys()].map((cluster) => [cluster, resource])) : parts;
   }

@@ -37,5 +37,6 @@ export function* namedResources(message: Decoded, context: MessageContext | null
     if (topic.name === METADATA_TOPIC) log = index;
   }
   if (log === NO_ENTRY || context === null) return;
-  for (const { type, name } of loggedConfigs(message, context)) yield { index: log, type, name };
+  for (const { type, name, key, isOfCreation } of loggedConfigs(message, context))
+    if (key !== null || !isOfCreation) yield { index: log, type, name };
 }

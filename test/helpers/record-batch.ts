@@ -36,6 +36,12 @@ export function configRecord(resourceType: number, resourceName: string, name: s
   };
 }
 
+/** Builds a TopicRecord, or with a null name a RemoveTopicRecord. `id` fills the 16 bytes of the topic's id. */
+export function topicRecord(name: string | null, id: number): PlainRecord {
+  const start = name === null ? [9, 0] : [2, 0, name.length + 1, ...Buffer.from(name)];
+  return { key: null, value: Buffer.from([1, ...start, ...Buffer.alloc(16, id), 0]) };
+}
+
 function field(bytes: Uint8Array | null): [length: number[], content: Uint8Array | []] {
   return [varint(bytes?.length ?? -1), bytes ?? []];
 }

@@ -5,6 +5,8 @@ import {
   type ConfigWrite,
   LOOK_BACK,
   type LogRecord,
+  type LogRun,
+  MAX_LAG_MILLIS,
   type MetadataLog,
   type ResourceDescription,
 } from '../../configs/facts.ts';
@@ -15,6 +17,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
+import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
@@ -23,8 +26,10 @@ import { originText } from './clients.ts';
 /** Each store has its own limits, so that a UI which describes all topics can't displace a config change. */
 type Store = 'described resources' | 'alterations and metadata records';
 
+type FetchedRecord = Pick<LogRecord, 'key' | 'value' | 'isOfCreation' | 'offset' | 'at'>;
+
 /** Heap bytes besides texts, measured on Node 20. */
-const BYTES = { resource: 176, description: 128, key: 32, client: 64, write: 448, edit: 96, change: 280, record: 256 } as const;
+const BYTES = { resource: 184, description: 128, key: 32, client: 64, write: 456, edit: 96, change: 280, record: 320 } as const;
 /** Shared by all lists that are still empty; see {@link appended}. */
 const NONE: never[] = [];
 
@@ -36,6 +41,8 @@ export class Configs {
   readonly #resources = new Map<number, Map<string, ConfigResource>>();
   readonly #writes = new Set<ConfigWrite>();
   readonly #logs = new Map<string | null, MetadataLog & { readonly known: Set<number | string> }>();
+  /** By cluster id, the newest part of its metadata log. */
+  readonly #runs = new Map<string | null, LogRun>();
   readonly #capacities: Record<Store, { bytes: Capacity; text: Capacity }> = {
     'described resources': { bytes: new Capacity(MAX_CONFIG_BYTES), text: new Capacity(MAX_CONFIG_TEXT) },
     'alterations and metadata records': { bytes: new Capacity(MAX_CONFIG_BYTES), text: new Capacity(MAX_CONFIG_TEXT) },
@@ -110,48 +117,72 @@ export class Configs {
       same.otherClients = (same.otherClients ?? new Map()).set(client.id, count + 1);
   }
 
-  /** Records a write, even a rejected one. Its forwarded copies in Envelopes are merged into it, whichever is read first. */
+  /** Records a write, even a rejected one. Its copies, in Envelopes or from another capture point, are merged into it in any order. */
   written(write: ConfigWrite): void {
     const resource = this.#ensure(write.resource, 'alterations and metadata records');
     if (resource === null) return;
     resource.openFrom = resource.descriptions.length;
-    for (const isSameSender of [hasSameClient, this.#isTranslated]) {
-      for (const other of resource.writes.slice(-LOOK_BACK)) {
-        if (mergeIfForwarded(other, write, isSameSender)) return;
-        if (!mergeIfForwarded(write, other, isSameSender)) continue;
-        resource.writes.splice(resource.writes.lastIndexOf(other), 1);
+    const list = write.apiKey === DELETE_TOPICS ? 'deletions' : 'writes';
+    const tests: CopyTest[] = [isForwardedCopy, this.#isTranslatedCopy, isSeenAgain, this.#isCopyOnOtherClock];
+    for (const isCopy of tests) {
+      for (const other of resource[list].slice(-LOOK_BACK)) {
+        if (mergeIfCopy(other, write, isCopy)) return;
+        if (!mergeIfCopy(write, other, isCopy)) continue;
+        resource[list].splice(resource[list].lastIndexOf(other), 1);
         this.#writes.delete(other);
         this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
       }
     }
     if (!this.#reserve('alterations and metadata records', bytesOf(write), textOf(write))) return;
-    this.#writes.add(write);
-    resource.writes = appended(resource.writes, write);
+    if (list === 'writes') this.#writes.add(write);
+    resource[list] = appended(resource[list], write);
   }
 
   /**
    * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It is still the request's own if
    * the request has no other, and the broker that received the request forwarded the same edits under the same client id.
    */
-  readonly #isTranslated: SenderTest = (write, copy) =>
+  readonly #isTranslatedCopy: CopyTest = (write, copy) =>
+    isEnvelopeDuring(write, copy) &&
     write.forwardedIn === null &&
     write.client.id === copy.client.id &&
     copy.forwarder === this.#brokers.nodeAt(write.server)?.toString() &&
     this.#brokers.mayBeOneCluster(write.server, copy.server) &&
-    JSON.stringify(write.edits) === JSON.stringify(copy.edits);
+    hasSameEdits(write, copy);
+
+  /** An Envelope from another capture point need not lie between its request and the response. */
+  readonly #isCopyOnOtherClock: CopyTest = (write, copy) =>
+    isEnvelope(copy) &&
+    write.forwardedIn === null &&
+    write.client === copy.client &&
+    copy.forwarder === (this.#brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
+    this.#brokers.mayBeOneCluster(write.server, copy.server) &&
+    isEqualAndNear(write, copy);
+
+  /** Notes the offsets in a response from the metadata log, before its records are passed to {@link logged}. */
+  fetchedLog({ firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>, clusterId: string | null, { last }: Origin): void {
+    const run = this.#runs.get(clusterId);
+    if (run === undefined && !this.#reserve('alterations and metadata records', BYTES.record, textLength(clusterId))) return;
+    if (run === undefined || firstOffset > run.nextOffset) this.#runs.set(clusterId, { firstOffset, nextOffset, last });
+    else if (nextOffset > run.nextOffset) [run.nextOffset, run.last] = [nextOffset, last];
+  }
 
   /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
-  logged(named: Resource, record: Omit<LogRecord, 'log'>, clusterId: string | null, { server, last }: Origin): void {
+  logged(named: Resource, record: FetchedRecord, clusterId: string | null, fetch: Origin): void {
+    const { key, value, isOfCreation, offset, at } = record;
+    const { server, last, client } = fetch;
     const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
-    const id = record.offset ?? JSON.stringify([named.type, named.name, record.key]);
+    const id = offset ?? JSON.stringify([named.type, named.name, key]);
     const resource = log.known.has(id) ? null : this.#ensure(named, 'alterations and metadata records');
-    const text = textLength(record.key, record.value, clusterId);
+    const text = textLength(key, value, clusterId, client.id);
     if (resource === null || !this.#reserve('alterations and metadata records', BYTES.record + BYTES.change, text)) return;
     this.#logs.set(clusterId, log);
     log.known.add(id);
-    log.skewMillis = Math.min(log.skewMillis, elapsed(record.at, last));
+    log.skewMillis = Math.min(log.skewMillis, elapsed(at, last));
     resource.openFrom = resource.descriptions.length;
-    resource.records = appended(resource.records, { log, ...record });
+    const newest = this.#runs.get(clusterId);
+    const run = newest && offset !== null && offset >= newest.firstOffset && offset < newest.nextOffset ? newest : null;
+    resource.records = appended(resource.records, { log, key, value, isOfCreation, offset, at, fetch, run, request: null, edit: null });
   }
 
   /** With a server, only the facts of its cluster. */
@@ -196,8 +227,9 @@ export class Configs {
   get history(): ConfigHistory {
     if (this.#history !== null) return this.#history;
     const resources = [...this.resources()];
-    for (const { descriptions, writes } of this.#brokers.clusterIds.size > 1 ? resources : [])
-      for (const fact of [...descriptions, ...writes]) fact.server = this.#brokers.inCluster(fact.server, fact.reportedClusterId ?? null);
+    for (const { descriptions, writes, deletions } of this.#brokers.clusterIds.size > 1 ? resources : [])
+      for (const fact of [...descriptions, ...writes, ...deletions])
+        fact.server = this.#brokers.inCluster(fact.server, fact.reportedClusterId ?? null);
     this.#history = new ConfigHistory(resources, this.#brokers);
     return this.#history;
   }
@@ -217,7 +249,7 @@ export class Configs {
     this.#history = null;
     const known = this.get(type, name);
     if (known !== undefined || !this.#reserve(store, BYTES.resource, name.length)) return known ?? null;
-    const resource = { type, name, descriptions: NONE, openFrom: 0, writes: NONE, records: NONE };
+    const resource = { type, name, descriptions: NONE, openFrom: 0, writes: NONE, deletions: NONE, records: NONE };
     this.#resources.set(type, (this.#resources.get(type) ?? new Map()).set(name, resource));
     return resource;
   }
@@ -261,17 +293,37 @@ function isEnvelope({ forwardedIn, first }: ConfigWrite): boolean {
   return forwardedIn === first;
 }
 
-type SenderTest = (write: ConfigWrite, copy: ConfigWrite) => boolean;
+/** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */
+type CopyTest = (write: ConfigWrite, copy: ConfigWrite) => boolean;
 
-const hasSameClient: SenderTest = (write, copy) => write.client === copy.client;
+function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
+  if (!isEnvelope(copy) || isEnvelope(write)) return false;
+  return !isAfter(write.first, copy.first) && (write.errorCode === null || !isAfter(copy.first, write.last));
+}
 
-/** Merges `copy` into `write` if it is that request in an Envelope: sent after the request, and before its response. */
-function mergeIfForwarded(write: ConfigWrite, copy: ConfigWrite, isSameSender: SenderTest): boolean {
-  const isSame = write.apiKey === copy.apiKey && write.correlationId === copy.correlationId;
-  if (!isSame || !isEnvelope(copy) || isEnvelope(write)) return false;
-  if (isAfter(write.first, copy.first) || (write.errorCode !== null && isAfter(copy.first, write.last))) return false;
-  if (!isSameSender(write, copy)) return false;
-  write.forwardedIn = copy.first;
+const isForwardedCopy: CopyTest = (write, copy) => write.client === copy.client && isEnvelopeDuring(write, copy);
+
+/** A connection that was captured at both ends appears twice, with the same addresses and ports. */
+const isSeenAgain: CopyTest = (write, copy) =>
+  (write.stream !== copy.stream || write.first.capture !== copy.first.capture) &&
+  !isEnvelope(write) &&
+  write.endpoint === copy.endpoint &&
+  write.server === copy.server &&
+  isEqualAndNear(write, copy);
+
+function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
+  return JSON.stringify(write.edits) === JSON.stringify(copy.edits);
+}
+
+function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
+  const hasSameOutcome =
+    write.validateOnly === copy.validateOnly && (write.errorCode ?? copy.errorCode) === (copy.errorCode ?? write.errorCode);
+  return hasSameOutcome && Math.abs(elapsed(write.first, copy.first)) <= MAX_LAG_MILLIS && hasSameEdits(write, copy);
+}
+
+function mergeIfCopy(write: ConfigWrite, copy: ConfigWrite, isCopy: CopyTest): boolean {
+  if (write.apiKey !== copy.apiKey || write.correlationId !== copy.correlationId || !isCopy(write, copy)) return false;
+  write.forwardedIn = copy.forwardedIn ?? write.forwardedIn;
   write.principal ??= copy.principal;
   write.errorCode ??= copy.errorCode;
   write.errorMessage ??= copy.errorMessage;

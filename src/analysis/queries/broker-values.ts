@@ -1,11 +1,19 @@
 import { grouped } from '../../base/collections.ts';
-import { type ConfigChange, type ConfigResource, type LogRecord, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
+import {
+  type Cause,
+  type ConfigChange,
+  type ConfigResource,
+  type LogRecord,
+  mayHaveEffect,
+  type ResourceDescription,
+} from '../../configs/facts.ts';
 import type { ConfigHistory } from '../../configs/history.ts';
-import { changingKeys, inLogOrder } from '../../configs/replay.ts';
+import { changingKeys } from '../../configs/replay.ts';
 import { isSecretEntry } from '../../configs/secret-classifier.ts';
 import { type Observation, type Run, runsOf } from '../../configs/series.ts';
+import { inLogOrder } from '../../configs/updates.ts';
 import { isClusterDefault, reported, stored } from '../../configs/values.ts';
-import { allDescriptions } from '../../configs/writes.ts';
+import { allDescriptions, isAccepted } from '../../configs/writes.ts';
 import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import { compareTimes, isAfter } from '../../origin/instants.ts';
@@ -33,11 +41,16 @@ interface View {
   starts: Map<PacketPosition, Start[]> | null;
 }
 
+/** A run that a record of the metadata log began has the accepted request of that record. */
+interface CausedRun extends Run {
+  readonly by?: Cause[];
+}
+
 /**
  * One run of equal values: its part in the responses that match the filter, the whole run, and the previous run if a `change` row is
  * needed.
  */
-type Start = readonly [chosen: Run, run: Run, before: Run | undefined];
+type Start = readonly [chosen: Run, run: CausedRun, before: Run | undefined];
 
 /**
  * The `value` and `change` rows, grouped by the packet that first showed them, in order of time. The rows are generated on demand, because
@@ -134,17 +147,17 @@ function withUnset(changes: readonly ConfigChange[], runs: readonly Run[]): Run[
   ];
 }
 
-function loggedRuns(resource: ConfigResource, records: readonly LogRecord[], { secrecy }: ConfigHistory): Map<string, Run[]> {
-  const all = new Map<string, Run[]>();
+function loggedRuns(resource: ConfigResource, records: readonly LogRecord[], { secrecy }: ConfigHistory): Map<string, CausedRun[]> {
+  const all = new Map<string, CausedRun[]>();
   const overridden = new Set<string>();
-  for (const { key: named, value, offset, at } of records) {
+  for (const { key: named, value, offset, at, request: write, edit } of records) {
+    const by = write && edit && isAccepted(write) ? [{ write, edit }] : [];
     for (const key of named === null ? [...overridden] : [named]) {
-      const runs = all.get(key) ?? (offset === null ? [] : [runAt(at, key, null, UNKNOWN_SOURCE)]);
+      const runs: CausedRun[] = all.get(key) ?? (offset === null ? [] : [runAt(at, key, null, UNKNOWN_SOURCE)]);
       const before = runs.at(-1);
       if (before !== undefined) before.last = at;
-      runs.push(
-        runAt(at, key, value, stored(resource, value).source ?? UNKNOWN_SOURCE, value !== null && secrecy.isSecret(resource.type, key)),
-      );
+      const isSecret = value !== null && secrecy.isSecret(resource.type, key);
+      runs.push({ ...runAt(at, key, value, stored(resource, value).source ?? UNKNOWN_SOURCE, isSecret), by });
       all.set(key, runs);
       if (value === null) overridden.delete(key);
       else overridden.add(key);
@@ -185,8 +198,10 @@ function rowsOf(
   };
   if (before === undefined) return [value];
   const notAfter = log ? first : whole.first;
-  const to = log ? stored(resource, entry.value) : reported(resource, entry.value, entry.source);
-  const causes = history.causesOf(resource, entry.key, { server, to, notBefore: before.last, notAfter });
+  const to = reported(resource, entry.value, entry.source);
+  const causes = whole.by
+    ? { by: whole.by, inherited: [] }
+    : history.causesOf(resource, entry.key, { server, to, notBefore: before.last, notAfter });
   const span = { from: shown(before), to: shown(run), notBefore: isoTime(before.last), notAfter: isoTime(notAfter) };
   const requests = causeMembers(causes, entry.isSensitive, options);
   return [{ type: 'change', ...members, ...span, ...requests, ...authorOf(requests) }, value];

@@ -2,6 +2,7 @@ import type { ConfigChange } from '../../configs/facts.ts';
 import type { HistoryRow, TimelineRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import { compareTimes, isAfter } from '../../origin/instants.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
@@ -11,9 +12,9 @@ import { deletionMembers } from './config-writes.ts';
 
 /** The cluster's config history and the values that each broker reported, in order of time. Rows are generated on demand. */
 export function* timelineRows(cluster: Cluster, options: TimelineOptions): Generator<TimelineRow> {
-  const changes = shownChanges(options)
-    .sort((one, other) => compareTimes(knownAt(one), knownAt(other)))
-    .reverse();
+  const times = knownTimes(shownChanges(options));
+  const knownAt = (change: ConfigChange) => times.get(change) ?? change.notAfter;
+  const changes = [...times.keys()].sort((one, other) => compareTimes(knownAt(one), knownAt(other))).reverse();
   for (const { at, rows } of brokerRows(cluster, options)) {
     while (changes.length > 0 && !isAfter(knownAt(changes.at(-1) as ConfigChange), at))
       yield historyRow(changes.pop() as ConfigChange, cluster, options);
@@ -27,8 +28,19 @@ export function historyRows(cluster: Cluster, options: ConfigOptions): HistoryRo
   return shownChanges(options).map((change) => historyRow(change, cluster, options));
 }
 
-function knownAt({ notAfter, previous }: ConfigChange): ConfigChange['at'] {
-  return previous !== null && isAfter(previous.notAfter, notAfter) ? previous.notAfter : notAfter;
+/** By when each change had happened. That is never before the previous change of its config, whose time may be on another clock. */
+function knownTimes(changes: readonly ConfigChange[]): Map<ConfigChange, PacketPosition> {
+  const times = new Map<ConfigChange, PacketPosition>();
+  const latest = new Map<string, PacketPosition>();
+  for (const change of changes) {
+    const { resource, key, notAfter } = change;
+    const config = JSON.stringify([resource.type, resource.name, key]);
+    const before = latest.get(config);
+    const time = before && isAfter(before, notAfter) ? before : notAfter;
+    latest.set(config, time);
+    times.set(change, time);
+  }
+  return times;
 }
 
 function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {

@@ -2,11 +2,13 @@ import { grouped, indexed } from '../../base/collections.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import { listsAllKeys } from '../../configs/completeness.ts';
 import type { ConfigEntry, ConfigSet, ConfigSets } from '../../configs/config-set.ts';
-import type { TopicLayout } from '../../configs/facts.ts';
+import type { ConfigWrite, TopicLayout } from '../../configs/facts.ts';
 import { maskedValue, type Synonym } from '../../configs/synonyms.ts';
 import { type ConfigEdit, isClusterDefault, ownSource } from '../../configs/values.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
+import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { withDeferredConfigs } from '../../protocol/decode/deferred-configs.ts';
 import { loggedConfigs } from '../../protocol/decode/records/logged-configs.ts';
@@ -17,6 +19,8 @@ import { WireMemo } from '../../protocol/decode/wire-memo.ts';
 import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
 import { isMisplaced } from '../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, configOperations, TOPIC, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { batchesOf } from './partitions.ts';
 import { forwardedTo, type Read, type Reader } from './reader.ts';
 
 type Result = Bodies['DescribeConfigsResponse']['results'][number];
@@ -62,22 +66,56 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
 /** Reads the requests and metadata records that write configs. */
 export function writtenConfigs(): Reader {
   const write = readWrite();
-  const requests: Reader = { AlterConfigs: write, IncrementalAlterConfigs: write, CreateTopics: write };
+  const requests: Reader = { AlterConfigs: write, IncrementalAlterConfigs: write, CreateTopics: write, DeleteTopics: readDeletion };
   return {
     ...requests,
     Envelope: forwardedTo(requests),
-    metadataLog({ origin, request, decoded }, cluster) {
+    metadataLog({ origin, request, responseOutline, decoded }, cluster) {
       const { response, context, exchange } = decoded;
       if (response === null || context === null || !exchange.response?.last) return;
-      for (const { key, value, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
+      const clusterId = request?.clusterId ?? null;
+      // The metadata log is one partition of one topic.
+      const partition = response.error === null ? responseOutline?.topics[0]?.partitions[0] : undefined;
+      const batches = partition && batchesOf(decoded, 'response', partition);
+      if (batches?.bytes && batches.problem === null) cluster.configs.fetchedLog(batches, clusterId, origin);
+      for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
         const millis = Number(timestamp);
         const at = { ...origin.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
-        const record = { key, value, offset: origin.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
+        const record = { key, value, isOfCreation, offset: origin.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
+        // A starting broker fetches the TopicRecords of all topics. One matters only as the end of a topic that is known.
+        if (key === null && isOfCreation && (record.offset === null || !cluster.configs.get(TOPIC, resource.name))) continue;
         cluster.configs.setCurrentResource(resource, origin);
-        if (request?.clusterId) cluster.brokers.noteClusterOf(origin.server, request.clusterId);
-        cluster.configs.logged(resource, record, request?.clusterId ?? null, origin);
+        if (clusterId) cluster.brokers.noteClusterOf(origin.server, clusterId);
+        cluster.configs.logged(resource, record, clusterId, origin);
       }
     },
+  };
+}
+
+const readDeletion: Read<'DeleteTopics'> = ({ origin, response, decoded }, cluster) => {
+  for (const { name, topicId, errorCode } of response?.responses ?? []) {
+    if (errorCode !== 0) continue;
+    const resource = { type: TOPIC, name: name ?? cluster.topics.name(topicId ?? '') };
+    cluster.configs.setCurrentResource(resource, origin);
+    const asked = { validateOnly: false, resource, edits: [], created: null, layout: null, errorCode, errorMessage: null };
+    cluster.configs.written(writeOf(origin, decoded, cluster, asked));
+  }
+};
+
+type Asked = Pick<ConfigWrite, 'validateOnly' | 'resource' | 'edits' | 'created' | 'layout' | 'errorCode' | 'errorMessage'>;
+
+function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { brokers }: Cluster, asked: Asked): ConfigWrite {
+  const { client, endpoint, principal, server, apiKey, first, last } = origin;
+  const { apiVersion, correlationId } = forwarded ?? exchange;
+  const { validateOnly, resource, edits, created, layout, errorCode, errorMessage } = asked;
+  // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
+  return {
+    client, endpoint, principal, server, apiKey, first, last, apiVersion, correlationId, validateOnly,
+    resource, edits, created, layout, errorCode, errorMessage,
+    stream: exchange.connection.stream,
+    forwardedIn: forwarded && first,
+    forwarder: forwarded && exchange.clientId && utf8Text(exchange.clientId),
+    reportedClusterId: brokers.reportedClusterOf(server),
   };
 }
 
@@ -86,16 +124,12 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
   return ({ origin, decoded }, cluster) => {
     const { request, response } = decoded.forwarded ?? decoded;
     if (request === null) return;
-    const { apiVersion, correlationId } = decoded.forwarded ?? decoded.exchange;
     const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(request);
     const { topics } = partialViewOf<'CreateTopicsRequest'>(request);
     const altered = response && partialViewOf<'AlterConfigsResponse'>(response).responses;
     const createdTopics = response && partialViewOf<'CreateTopicsResponse'>(response).topics;
     // Results may come in any order, and a resource may be named twice.
     const results = new Map(grouped((altered ?? createdTopics ?? []) as Written[], idOf).map((group) => [idOf(group[0]), group.reverse()]));
-    const { client, endpoint, principal, server, apiKey, first, last } = origin;
-    const forwardedIn = decoded.forwarded && first;
-    const forwarder = decoded.forwarded && decoded.exchange.clientId && utf8Text(decoded.exchange.clientId);
     let layout: TopicLayout | null = null;
     for (const written of (resources ?? topics ?? []) as Written[]) {
       const resource = resourceOf(written);
@@ -113,12 +147,9 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
         }));
       if (topics !== undefined) layout = layoutOf(written, result, layout);
       const [errorCode, errorMessage] = [result?.errorCode ?? null, result?.errorMessage || null];
-      // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
-      cluster.configs.written({
-        client, endpoint, principal, server, apiKey, first, last, apiVersion, correlationId, validateOnly,
-        resource, edits, created, layout, errorCode, errorMessage, forwardedIn, forwarder,
-        reportedClusterId: cluster.brokers.reportedClusterOf(server),
-      });
+      cluster.configs.written(
+        writeOf(origin, decoded, cluster, { validateOnly, resource, edits, created, layout, errorCode, errorMessage }),
+      );
     }
   };
 }

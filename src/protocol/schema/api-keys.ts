@@ -13,6 +13,7 @@ export const SYNC_GROUP = 14;
 export const SASL_HANDSHAKE = 17;
 export const API_VERSIONS = 18;
 export const CREATE_TOPICS = 19;
+export const DELETE_TOPICS = 20;
 export const INIT_PRODUCER_ID = 22;
 export const DESCRIBE_CONFIGS = 32;
 export const ALTER_CONFIGS = 33;
@@ -36,7 +37,7 @@ export const metadataLogApis = apiSet([FETCH, FETCH_SNAPSHOT]);
 export const topicIdApis = apiSet([0, 1, 4, 6, 8, 9, 20, 28, 56, 68, 69, 73, 75, 76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92]);
 
 /** APIs with a message that has both the id and the name of a topic. A test compares the list with the schemas. */
-export const topicNameApis = apiSet([METADATA, 4, 6, CREATE_TOPICS, 20, 69, 75, 77, 90, 91, 92]);
+export const topicNameApis = apiSet([METADATA, 4, 6, CREATE_TOPICS, DELETE_TOPICS, 69, 75, 77, 90, 91, 92]);
 
 /** The name and version ranges of a Kafka API. */
 export interface ApiFacts {

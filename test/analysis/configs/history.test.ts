@@ -190,7 +190,8 @@ const forwardings: readonly (readonly [title: string, envelopes: readonly Script
   ['is the same request, and names its principal', [copy(2.1)], ['User:alice']],
   ['may be sent twice', [copy(2.1), copy(2.5)], ['User:alice']],
   ['may be completed last', [{ ...copy(2.1), takes: 2 }], ['User:alice']],
-  ['after the response is another request', [copy(4)], [null, 'User:alice']],
+  ['may be on the clock of another capture point', [copy(6)], ['User:alice']],
+  ['long after the response is another request', [copy(90)], [null, 'User:alice']],
   ['with another correlation id is another request', [copy(2.1, { ...request, correlationId: 8 })], [null, 'User:alice']],
   ['of another host is another request', [copy(2.1, request, 8)], [null, 'User:alice']],
 ];

@@ -1,14 +1,12 @@
 import type { Configured, LastConfig } from '../../../configs/last-values.ts';
-import { mayBeApplied } from '../../../configs/writes.ts';
+import { timeOf, updatesOf } from '../../../configs/updates.ts';
 import type { LastValueRow } from '../../../contract/description.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type ConfigOrigin, originOf } from '../../../protocol/schema/config-verdicts.ts';
-import { resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
+import { resourceTypes } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { topicOfConfig } from '../../entities/resources.ts';
-import { topicDeletions } from '../../inference/configs/outcomes.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { type ConfigOptions, resourceMembers, sourced } from '../config-members.ts';
@@ -24,34 +22,34 @@ export function configuredResources({ configs }: Cluster): Configured[] {
   return [...resourceTypes.keys()].flatMap((type) => [...configs.inEachCluster(type)]);
 }
 
-/** The values at the end of the time window, sorted by key. Those of a deleted topic are from before its deletion. */
+/**
+ * The values at the end of the time window, sorted by key. Those of a deleted topic are from before its deletion. Its overrides don't pass
+ * to a new topic of that name.
+ */
 export function lastValuesOf(configured: Configured, { scope }: ConfigOptions): LastValue[] {
-  const deletedAt = deletionOf(scope, configured);
-  const all = scope.cluster.configs.history
-    .lastConfigs(configured, (at) => scope.overlaps(at, null) && (deletedAt === undefined || isAfter(deletedAt, at)))
-    .filter(({ value, broker, isSecret }) => value !== null || broker !== null || isSecret);
+  const { history } = scope.cluster.configs;
+  const deletion = lastDeletionOf(scope, configured);
+  const isDeleted = deletion?.isCreatedAgain === false;
+  const all = history
+    .lastConfigs(configured, (at) => scope.overlaps(at, null) && !(isDeleted && isAfter(at, deletion.at)))
+    .filter(({ value, broker, isSecret }) => value !== null || broker !== null || isSecret)
+    .filter(({ isSet, at }) => !(isSet && deletion?.isCreatedAgain && isAfter(deletion.at, at)));
   const otherEntry = (key: string) => all.find((last) => last.key === key);
   return all
-    .map((last) =>
-      Object.assign(last, { origin: originOf(configured.resource.type, last, otherEntry), isDeleted: deletedAt !== undefined }),
-    )
+    .map((last) => Object.assign(last, { origin: originOf(configured.resource.type, last, otherEntry), isDeleted }))
     .sort((one, other) => (one.key < other.key ? -1 : 1));
 }
 
-/** When a topic was deleted, unless it was described or written after that. */
-function deletionOf(scope: Scope, configured: Configured): PacketPosition | undefined {
-  const { type, descriptions, writes, records } = configured.resource;
-  const deletions = topicDeletions(scope.cluster);
-  if (type !== TOPIC || deletions.size === 0) return undefined;
-  const at = deletions.get(topicOfConfig(scope.cluster, configured))?.findLast(({ origin }) => scope.overlaps(origin.first, null))
-    ?.origin.last;
-  if (at === undefined) return undefined;
-  const facts = [
-    ...descriptions.map(({ last }) => last),
-    ...writes.filter(mayBeApplied).map(({ first }) => first),
-    ...records.flatMap((record) => (record.key === null ? [] : record.at)),
-  ];
-  return facts.some((fact) => isAfter(fact, at) && scope.overlaps(fact, null)) ? undefined : at;
+/** A topic exists again if it was written or described after its deletion. */
+function lastDeletionOf(scope: Scope, { resource }: Configured): { at: PacketPosition; isCreatedAgain: boolean } | undefined {
+  if (resource.deletions.length + resource.records.length === 0) return undefined;
+  const updates = updatesOf(resource).filter((update) => scope.overlaps(timeOf(update), null));
+  const deletion = updates.findLast(({ kind }) => kind === 'deletion');
+  if (deletion === undefined) return undefined;
+  const isDescribed = resource.descriptions.some(
+    ({ last }) => isAfter(last, deletion.write?.last ?? deletion.at) && scope.overlaps(last, null),
+  );
+  return { at: timeOf(deletion), isCreatedAgain: deletion !== updates.at(-1) || isDescribed };
 }
 
 export function lastValueRow({ resource, server }: Configured, last: LastValue, { scope, showSecrets }: ConfigOptions): LastValueRow {

@@ -8,10 +8,12 @@ import { auxAt, bodyEntry, memberEntry, nodeAt } from '../walk.ts';
 
 /** A config change in the KRaft metadata log, which has a record for every change. */
 export interface LoggedConfig extends Resource {
-  /** Null if the resource itself was deleted, with all its configs. */
+  /** Null if the resource itself was created, or deleted with all its configs. */
   readonly key: string | null;
   /** Null if the config was deleted. */
   readonly value: string | null;
+  /** It is the creation of a topic, or a config that the topic is created with. */
+  readonly isOfCreation: boolean;
   readonly offset: bigint;
   /** When the controller wrote it, in milliseconds since 1970. */
   readonly timestamp: bigint;
@@ -27,6 +29,8 @@ export function* loggedConfigs(message: Decoded, context: MessageContext): Gener
 
 /** The config changes in the records field at `index`, which must belong to the metadata log. */
 function* configsIn(message: Decoded, index: number, context: MessageContext): Generator<LoggedConfig> {
+  // The configs of a new topic lie between its TopicRecord and its partitions (`ReplicationControlManager.createTopic`).
+  let created: string | null = null;
   for (const { record, meaning } of context.internalRecords(message, index)) {
     const data = meaning.value?.data;
     if (!data) continue;
@@ -35,10 +39,11 @@ function* configsIn(message: Decoded, index: number, context: MessageContext): G
     if (data.plan.name === 'ConfigRecord') {
       const type = auxAt(data, member('resourceType'));
       const [name, key, value] = [textAt(data, member('resourceName')), textAt(data, member('name')), textAt(data, member('value'))];
-      yield { type, name: name ?? '', key, value, ...where };
-    } else if (data.plan.name === 'RemoveTopicRecord') {
-      const name = context.topics.get(uuidAt(data, member('topicId')));
-      if (name !== null) yield { type: TOPIC, name, key: null, value: null, ...where };
+      yield { type, name: name ?? '', key, value, isOfCreation: type === TOPIC && name === created, ...where };
+      continue;
     }
+    created = data.plan.name === 'TopicRecord' ? textAt(data, member('name')) : null;
+    const name = data.plan.name === 'RemoveTopicRecord' ? context.topics.get(uuidAt(data, member('topicId'))) : created;
+    if (name !== null) yield { type: TOPIC, name, key: null, value: null, isOfCreation: created !== null, ...where };
   }
 }

@@ -1,0 +1,146 @@
+// A record of the metadata log doesn't name the request that caused it. They are matched by resource, key, value and time.
+
+import { countWhile, grouped, indexed } from '../base/collections.ts';
+import { compareTimes, elapsed, isAfter } from '../origin/instants.ts';
+import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import {
+  type ConfigResource,
+  type ConfigWrite,
+  LOOK_BACK,
+  type LogRecord,
+  MAX_CLOCK_OFFSET_MILLIS,
+  MAX_LAG_MILLIS,
+  writtenAt,
+} from './facts.ts';
+import type { ConfigServers } from './servers.ts';
+import { type ConfigEdit, mayResultFrom } from './values.ts';
+import { isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
+
+/** What a request may have written one record for: an edit, or with a null edit the creation or deletion of its topic. */
+interface Source {
+  readonly write: ConfigWrite;
+  readonly edit: ConfigEdit | null;
+}
+
+interface Match extends Source {
+  readonly record: LogRecord;
+  /** How long after the response the record was written. Negative if that was before the request, and 0 if in between. */
+  readonly offsetMillis: number;
+}
+
+/** How many of the nearest requests are considered for a record. */
+const MAX_CANDIDATES = 4;
+/** Offsets that are this close are taken for those of the same two clocks. */
+const JITTER_MILLIS = 1000;
+
+/** Sets `request` and `edit` of all records. The nearest pairs are matched first, and each edit of a request has at most one record. */
+export function matchRequests(resources: readonly ConfigResource[], servers: ConfigServers): void {
+  const candidates = resources.flatMap((resource) => (resource.records.length === 0 ? [] : [candidatesIn(resource, servers)]));
+  const isPlausible = plausibilityAmong(candidates.flatMap(nearestPairs));
+  for (const { records } of resources) for (const record of records) [record.request, record.edit] = [null, null];
+  for (const ofResource of candidates) {
+    const matches = nearestPairs(ofResource.filter(isPlausible));
+    for (const equal of grouped(matches, ({ record }) => [record.log.clusterId, record.key, record.value, record.isOfCreation]))
+      assignInOrder(equal);
+  }
+}
+
+/** Sorted by distance. */
+function candidatesIn({ writes, deletions, records }: ConfigResource, servers: ConfigServers): Match[] {
+  const applied = writes.filter(mayBeApplied);
+  const edits = indexed(
+    applied.flatMap((write) => write.edits.map((edit) => ({ write, edit }))),
+    ({ edit }) => edit.key,
+  );
+  const [replacing, created, deleted] = [applied.filter(replacesAll), applied.filter(isCreation), deletions].map((some) =>
+    some.map((write) => ({ write, edit: null })),
+  );
+  const sourcesOf = (record: LogRecord): Source[] => {
+    const { key, value, isOfCreation } = record;
+    if (key === null) return around(record, isOfCreation ? created : deleted);
+    const named = around(record, edits.get(key));
+    const omitting = value === null ? around(record, replacing).filter(({ write }) => !named.some((each) => each.write === write)) : [];
+    return [
+      ...named.filter(({ write, edit }) => mayGive(edit, value) && (isCreation(write) || !isOfCreation)),
+      ...omitting.filter(({ write }) => !isCreation(write)).map(({ write }) => ({ write, edit: leftOut(key) })),
+    ];
+  };
+  const candidatesFor = (record: LogRecord) =>
+    sourcesOf(record)
+      .filter(({ write }) => servers.clusterOf(write.server) === servers.clusterOf(record.log.server) && !wasFetchedBefore(record, write))
+      .map(({ write, edit }) => ({ write, edit, record, offsetMillis: offsetBetween(write, record) }))
+      .filter(({ offsetMillis }) => Math.abs(offsetMillis) <= MAX_LAG_MILLIS)
+      .sort(byDistance)
+      .slice(0, MAX_CANDIDATES);
+  return records.flatMap((record) => (record.offset === null ? [] : candidatesFor(record))).sort(byDistance);
+}
+
+/** The {@link LOOK_BACK} requests around the time of a record. `sources` are in order of time. */
+function around<Item extends Source>(record: LogRecord, sources: readonly Item[] = []): Item[] {
+  const at = writtenAt(record);
+  const index = countWhile(sources, ({ write }) => !isAfter(write.first, at));
+  return sources.slice(Math.max(0, index - LOOK_BACK / 2), index + LOOK_BACK / 2);
+}
+
+function mayGive(edit: ConfigEdit, value: string | null): boolean {
+  if (edit.op === 'DELETE' || edit.value === null || value === null) return value === null && (edit.op === 'DELETE' || edit.value === null);
+  return edit.op === 'APPEND' || edit.op === 'SUBTRACT' ? mayResultFrom(edit, value) : isSameValue(edit.value, value);
+}
+
+/**
+ * Whether a broker had fetched the record before it forwarded the request. Both packets are between the same two hosts, so they are on one
+ * clock even in a merged capture.
+ */
+function wasFetchedBefore({ fetch }: LogRecord, { server, forwardedIn }: ConfigWrite): boolean {
+  return forwardedIn?.capture === fetch.last.capture && server.host === fetch.client.host && isAfter(forwardedIn, fetch.last);
+}
+
+/** The record's own timestamp counts too: {@link writtenAt} is too late if the capture has no record that was fetched at once. */
+function offsetBetween({ first, last }: ConfigWrite, record: LogRecord): number {
+  const [estimated = 0, stated = 0] = [writtenAt(record), record.at].map(
+    (at) => Math.min(elapsed(first, at), 0) + Math.max(elapsed(last, at), 0) || 0,
+  );
+  return Math.abs(stated) < Math.abs(estimated) ? stated : estimated;
+}
+
+function byDistance(one: Match, other: Match): number {
+  return Math.abs(one.offsetMillis) - Math.abs(other.offsetMillis);
+}
+
+/** Takes the candidates in order, except those whose record or edit is already taken. */
+function nearestPairs(candidates: readonly Match[]): Match[] {
+  const records = new Set<LogRecord>();
+  const keys = new Map<ConfigWrite, Set<string | null>>();
+  return candidates.filter(({ record, write }) => {
+    const taken = keys.get(write) ?? new Set();
+    if (records.has(record) || taken.has(record.key)) return false;
+    records.add(record);
+    keys.set(write, taken.add(record.key));
+    return true;
+  });
+}
+
+/**
+ * A request that is far from a record may only have repeated the value, after a request outside the capture had set it. So a large offset
+ * is believed only if another request has the same, which shows that two clocks differ by that much.
+ */
+function plausibilityAmong(pairs: readonly Match[]): (match: Match) => boolean {
+  const sorted = pairs.toSorted((one, other) => one.offsetMillis - other.offsetMillis);
+  return ({ write, offsetMillis }) => {
+    if (Math.abs(offsetMillis) <= MAX_CLOCK_OFFSET_MILLIS) return true;
+    const start = countWhile(sorted, (other) => other.offsetMillis < offsetMillis - JITTER_MILLIS);
+    return sorted
+      .slice(start, start + LOOK_BACK)
+      .some((other) => other.offsetMillis <= offsetMillis + JITTER_MILLIS && compareTimes(other.write.first, write.first) !== 0);
+  };
+}
+
+/** Equal records get their requests in order. With an offset between the clocks, the nearest request may be that of the next record. */
+function assignInOrder(matches: readonly Match[]): void {
+  const records = matches.map(({ record }) => record).sort((one, other) => (one.offset ?? 0) - (other.offset ?? 0));
+  const sources = matches.toSorted((one, other) => compareTimes(one.write.first, other.write.first));
+  for (const [index, record] of records.entries()) {
+    const { write, edit } = sources[index] as Source;
+    [record.request, record.edit] = [write, edit];
+  }
+}

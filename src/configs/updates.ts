@@ -1,0 +1,91 @@
+import { indexed, type NonEmpty } from '../base/collections.ts';
+import { compareTimes, elapsed, isAfter } from '../origin/instants.ts';
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import { DELETE_TOPICS } from '../protocol/schema/api-keys.ts';
+import { type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS, writtenAt } from './facts.ts';
+import { afterEdit, agree, type ConfigValue, stored, UNKNOWN } from './values.ts';
+import { isAccepted, isCreation, mayBeApplied } from './writes.ts';
+
+/** One operation on a resource, known from its request, from its records in the metadata log, or from both. */
+export type Update = {
+  readonly kind: 'alteration' | 'creation' | 'deletion';
+  /** Where it lies among the responses. It is never before that of the previous update. */
+  readonly at: PacketPosition;
+} & (
+  | { readonly write: ConfigWrite; readonly records: readonly LogRecord[] }
+  | { readonly write: null; readonly records: NonEmpty<LogRecord> }
+);
+
+/** Sorted by offset, with the records of snapshots first. */
+export function inLogOrder(records: readonly LogRecord[]): LogRecord[] {
+  return records.toSorted((one, other) => (one.offset ?? -1) - (other.offset ?? -1));
+}
+
+/** In the order in which they took effect: that of the log's offsets, and of time for the requests without a record. */
+export function updatesOf(resource: ConfigResource): Update[] {
+  const logged = loggedUpdates(resource.records);
+  const recorded = new Set(logged.map(({ write }) => write));
+  const requested = [...resource.writes, ...resource.deletions]
+    .filter((write) => mayBeApplied(write) && !recorded.has(write))
+    .map((write): Update => ({ kind: kindOf(write), at: write.first, write, records: [] }));
+  const updates = [...logged, ...requested].sort((one, other) => compareTimes(one.at, other.at));
+  if (logged.length > 0) for (const index of updates.keys()) moveBeforeRival(updates, index);
+  return updates;
+}
+
+/** The creations and deletions of a topic that are known to have happened, in order. */
+export function topicEventsOf(resource: ConfigResource): Update[] {
+  return updatesOf(resource).filter(
+    ({ kind, write, records }) => kind !== 'alteration' && (records.length > 0 || (write && isAccepted(write))),
+  );
+}
+
+/** The time to show for an update: that of its request, or else of its first record. */
+export function timeOf({ write, records }: Update): PacketPosition {
+  return write === null ? records[0].at : write.first;
+}
+
+function kindOf(write: ConfigWrite): Update['kind'] {
+  return isCreation(write) ? 'creation' : write.apiKey === DELETE_TOPICS ? 'deletion' : 'alteration';
+}
+
+function loggedUpdates(all: readonly LogRecord[]): Update[] {
+  const records = inLogOrder(all.filter(({ offset }) => offset !== null));
+  // The records of one request belong together, and so do those of a new topic, which have consecutive offsets.
+  const operations = indexed(
+    records.entries(),
+    ([index, record]) => record.request ?? (record.isOfCreation ? (record.offset ?? 0) - index : record),
+  );
+  let previous: PacketPosition | null = null;
+  return Array.from(operations.values(), (entries): Update => {
+    const records = entries.map(([, record]) => record) as NonEmpty<LogRecord>;
+    const [{ request: write, key, isOfCreation }] = records;
+    const time = write?.first ?? writtenAt(records[0]);
+    const at = previous !== null && isAfter(previous, time) ? previous : time;
+    previous = at;
+    if (write !== null) return { kind: kindOf(write), at, write, records };
+    return { kind: isOfCreation ? 'creation' : key === null ? 'deletion' : 'alteration', at, write, records };
+  });
+}
+
+/**
+ * The controller writes no record for a value that a topic already has (`ConfigurationControlManager`). So a request that has no record in
+ * a log without gaps came before a concurrent one that replaced its value, even if it was captured later.
+ */
+function moveBeforeRival(updates: Update[], index: number): void {
+  const update = updates[index] as Update;
+  const { write } = update;
+  if (write === null || update.kind !== 'alteration' || update.records.length > 0 || !isAccepted(write)) return;
+  const states = new Map<string | null, ConfigValue>(write.edits.map((edit) => [edit.key, afterEdit(write.resource, edit, UNKNOWN)]));
+  const differs = ({ key, value }: LogRecord) => !agree(states.get(key) ?? UNKNOWN, stored(write.resource, value));
+  const [rival, older] = updates
+    .slice(Math.max(0, index - LOOK_BACK), index)
+    .filter(({ records }) => records.some(({ key }) => states.has(key)))
+    .reverse();
+  const record = rival?.records.find(differs);
+  if (!rival || !record?.run || older?.records.some(differs)) return;
+  if (isAfter(write.last, record.run.last) || elapsed(rival.at, write.first) > MAX_LAG_MILLIS) return;
+  const place = updates.lastIndexOf(rival, index);
+  updates.copyWithin(place + 1, place, index);
+  updates[place] = { ...update, at: rival.at };
+}
