@@ -5,6 +5,7 @@
 import { countWhile, indexed, type NonEmpty, unique } from '../base/collections.ts';
 import { globRegex } from '../base/text/glob.ts';
 import { many } from '../base/text/quantities.ts';
+import { clientIdentity } from './client-identity.ts';
 import { type Message, message, plain, typed } from './message.ts';
 
 export interface ClientOnHost {
@@ -129,18 +130,24 @@ export function serviceId(clients: Readonly<NonEmpty<ClientOnHost>>, known: Know
   return [{ kind: 'client', value, shown: /^[\w.:@*?-]+$/.test(value) ? value : JSON.stringify(value), isPattern: true }];
 }
 
+/** Like {@link serviceId}, but a pattern is followed by the number of its instances: `clickstream-* (6 pods)`, `worker-* (3 instances)`. */
+export function countedServiceId(clients: Readonly<NonEmpty<ClientOnHost>>, known: KnownIds): Message {
+  const ids = unique(clients, ({ id }) => id ?? '');
+  if (ids.length === 1) return serviceId(clients, known);
+  const pods = unique(ids, podOf);
+  const instances = unique(clients, ({ id, host }) => clientIdentity(id, host)).length;
+  return message`${serviceId(clients, known)} (${plain(pods.includes(null) ? many(instances, 'instance') : many(pods.length, 'pod'))})`;
+}
+
 /**
- * Names clients that have the same {@link serviceKey}: `clickstream-* (6 pods)`, `worker-* (3 instances)`, `"sarama" on 3 hosts`. A single
- * client keeps its exact id, with its host if the id is a default: `"cart-st2wdfsjm-bbk97"`, `"producer-1" on 10.0.0.8`.
+ * Names clients that have the same {@link serviceKey}, with their hosts where the id doesn't identify them: `clickstream-* (6 pods)`,
+ * `"sarama" on 3 hosts`. A single client keeps its exact id: `"cart-st2wdfsjm-bbk97"`, `"producer-1" on 10.0.0.8`.
  */
 export function serviceName(clients: Readonly<NonEmpty<ClientOnHost>>, known: KnownIds): Message {
-  const name = serviceId(clients, known);
-  const [ids, hosts] = [unique(clients, ({ id }) => id ?? ''), unique(clients, ({ host }) => host)];
   const [{ id, host }] = clients;
-  const where = hosts.length > 1 ? plain(many(hosts.length, 'host')) : typed('host', host, host);
-  if (ids.length === 1) return !id || isDefaultId(id) || hosts.length > 1 ? message`${name} on ${where}` : name;
-  const pods = unique(ids, podOf);
-  const instances = unique(clients, (each) => `${each.host} ${each.id}`).length;
-  const count = plain(pods.includes(null) ? many(instances, 'instance') : many(pods.length, 'pod'));
-  return isGenericId(id) ? message`${name} (${count}) on ${where}` : message`${name} (${count})`;
+  const hosts = unique(clients, (client) => client.host).length;
+  const hasOneId = clients.every((client) => client.id === id);
+  const needsHost = isGenericId(id) || (hasOneId && (hosts > 1 || isDefaultId(id ?? '')));
+  const name = countedServiceId(clients, known);
+  return needsHost ? message`${name} on ${hosts > 1 ? plain(many(hosts, 'host')) : typed('host', host, host)}` : name;
 }

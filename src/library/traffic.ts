@@ -38,6 +38,8 @@ export async function traffic(captures: GivenCapture | readonly GivenCapture[], 
 export interface TrafficAnswer extends Answer<TrafficRow> {
   /** A query over the traffic that has been read so far. */
   query(record: SummaryRecord): TrafficQuery;
+  /** In place of `rows`, for a terminal. */
+  screenRows(record: SummaryRecord): Iterable<TrafficRow>;
 }
 
 /** Prepares one pass that gives the rows of `traffic`. Throws a `FilterError` for an invalid filter. */
@@ -63,6 +65,10 @@ export function trafficAnswer(
     query(record) {
       pass.observer.snapshot(record);
       return new TrafficQuery(scope);
+    },
+    screenRows(record) {
+      pass.observer.finish(record);
+      return new TrafficQuery(scope).screenRows();
     },
     report(diagnostics) {
       pass.report(diagnostics);

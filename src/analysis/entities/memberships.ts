@@ -68,6 +68,25 @@ export function isGone(cluster: Cluster, member: Member): boolean {
   return member.end !== null || elapsed(member.latest.last, latest.last) > member.sessionTimeoutMillis;
 }
 
+/**
+ * The rebalances that concerned a member. A coordinator that computes the assignment also raises the group's epoch when a topic's
+ * partitions or racks change (KIP-848, KIP-1101). If nobody joins and no assignment changes, the members go on without a pause.
+ */
+export function effectiveRebalances({ participants }: Membership): CountedSpan | null {
+  const assignments = new Map<string, string>();
+  const effective = new Set<number>();
+  for (const { generation, memberId, member, isNew, revocationMillis, assignment } of participants) {
+    const given = assignment
+      ?.flatMap(({ topic, partitions }) => partitions.map((index) => `${topic} ${index}`))
+      .sort()
+      .join();
+    const isReassigned = revocationMillis !== undefined || (given !== undefined && given !== assignments.get(memberId));
+    if (isNew || isReassigned || (member?.protocol ?? 'classic') === 'classic') effective.add(generation);
+    if (given !== undefined) assignments.set(memberId, given);
+  }
+  return countedSpan(completedRebalances(participants.filter(({ generation }) => effective.has(generation))));
+}
+
 /** A rebalance is complete with the first response that has its generation. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);

@@ -1,8 +1,8 @@
-import { indexed, unique } from '../../base/collections.ts';
+import { indexed, type NonEmpty, unique } from '../../base/collections.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
 import { type Message, message, messageText, plain, term, typed } from '../../contract/message.ts';
-import { isDefaultId } from '../../contract/service-name.ts';
+import { byServiceKey, type ClientOnHost, countedServiceId, isDefaultId, KnownIds, serviceName } from '../../contract/service-name.ts';
 import type { Client } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
@@ -16,6 +16,8 @@ import type { Cluster } from '../model/cluster.ts';
 // The phrases that findings' titles and sentences are made of.
 
 const MAX_LISTED = 3;
+/** Naming this many client ids takes no more room than naming their service. */
+const MAX_UNFOLDED_IDS = 2;
 
 export const principal = (name: string) => typed('principal', name);
 /** Any other text from the capture: an error message, a transactional id. */
@@ -62,9 +64,21 @@ export function hostsInBrief(all: readonly string[]): Message {
   return all.length === 1 ? hosts(all) : counted(all.length, 'host');
 }
 
-/** `client "a"`, `clients "a" and "b"`, without their hosts. */
-export function clientIds(ids: readonly (string | null)[]): Message {
-  return message`${plural(ids.length, 'client')} ${listed(ids.map(clientId))}`;
+/** The clients of each name in a list: of each service, or of each id if there are few. */
+function byName(all: readonly ClientOnHost[]): NonEmpty<ClientOnHost>[] {
+  const byId = indexed(all, ({ id }) => id);
+  return byId.size > MAX_UNFOLDED_IDS ? byServiceKey(all, ({ id }) => id) : [...byId.values()];
+}
+
+function hasOneId(all: readonly ClientOnHost[]): boolean {
+  return all.every(({ id }) => id === all[0]?.id);
+}
+
+/** `client "a"`, `clients "a" and cart-* (6 pods)`, without their hosts. */
+export function clientIds(all: readonly ClientOnHost[]): Message {
+  const known = new KnownIds(all);
+  const names = byName(all).map((same) => (hasOneId(same) ? clientId(same[0].id) : countedServiceId(same, known)));
+  return message`${hasOneId(all) ? 'client' : 'clients'} ${listed(names)}`;
 }
 
 /** `client "till"`. Adds the host if the id is missing or a library default: `client "rdkafka" on 10.0.0.8`. */
@@ -78,31 +92,39 @@ export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>)
   return id ? message`client ${clientId(id)} on ${host(address)}` : client({ id, host: address });
 }
 
-/** `client "a"`, `clients "a" and "b"`; `client "a" on 3 hosts`. */
-export function clients(all: readonly Pick<Client, 'id' | 'host'>[], most = MAX_LISTED): Message {
-  const byId = [...indexed(all, ({ id }) => id).values()];
-  const names = byId.map((same) => {
+/** `client "a"`, `clients "a" and cart-* (6 pods)`; `client "a" on 3 hosts`. */
+export function clients(all: readonly ClientOnHost[], most = MAX_LISTED): Message {
+  const [known, isOne] = [new KnownIds(all), hasOneId(all)];
+  const names = byName(all).map((same) => {
+    if (!hasOneId(same)) return serviceName(same, known);
     const addresses = unique(same, (each) => each.host).map(host);
     const { id } = same[0];
     const where = addresses.length >= most ? message`${addresses.length} hosts` : listed(addresses, most);
     if (!id) return message`(no id) on ${where}`;
-    return isDefaultId(id) || (addresses.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
+    return isDefaultId(id) || (addresses.length > 1 && isOne) ? message`${clientId(id)} on ${where}` : clientId(id);
   });
-  return message`${plural(byId.length, 'client')} ${listed(names, most)}`;
+  return message`${isOne && all.length > 0 ? 'client' : 'clients'} ${listed(names, most)}`;
 }
 
-/** For titles that have no room for a second name: `client "a"`, `3 clients`. */
+/** `cart-* (6 pods)`; null unless the clients are several instances of one service, with different ids. */
+function soleService(all: readonly Client[]): Message | null {
+  const [first, ...others] = byName(all);
+  return first && others.length === 0 && !hasOneId(first) ? countedServiceId(first, new KnownIds(all)) : null;
+}
+
+/** For titles that have no room for a second name: `client "a"`, `cart-* (6 pods)`, `3 clients`. */
 export function clientOrCount(all: readonly Client[]): Message {
   const [first, ...others] = new Set(all);
-  return first && others.length === 0 ? client(first) : counted(others.length + 1, 'client');
+  return first && others.length === 0 ? client(first) : (soleService(all) ?? counted(others.length + 1, 'client'));
 }
 
-/** For titles: `client "a"`, `client "a" and 9 other clients`. */
+/** For titles: `client "a"`, `clients cart-* (6 pods)`, `client "a" and 9 other clients`. */
 export function clientsInBrief(all: readonly Client[]): Message {
   const [first, ...others] = new Set(all);
   if (first === undefined) return [];
-  if (first.id && others.length > 0 && others.every(({ id }) => id === first.id))
-    return message`client ${clientId(first.id)} on ${others.length + 1} hosts`;
+  const service = soleService(all);
+  if (service !== null) return message`clients ${service}`;
+  if (first.id && others.length > 0 && hasOneId(all)) return message`client ${clientId(first.id)} on ${others.length + 1} hosts`;
   if (first.id && others.length > 0) return firstAndCount(message`client ${clientId(first.id)}`, others.length + 1, 'client');
   return first.id ? client(first) : firstAndCount(message`host ${host(first.host)}`, others.length + 1, 'client');
 }

@@ -5,12 +5,16 @@
 //   message`${services(cluster, clients)} waited`                                               // a list in a sentence
 
 import { indexed, interned, type NonEmpty, unique } from '../../base/collections.ts';
+import { visibleText } from '../../base/text/config-values.ts';
 import { type Message, message, typed } from '../../contract/message.ts';
 import { byServiceKey, isGenericId, KnownIds, serviceId, serviceKey, serviceName } from '../../contract/service-name.ts';
 import type { Client } from '../../origin/origin.ts';
 import { flowsByClient } from '../entities/topics.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import * as say from './say.ts';
+
+/** In a capture with more clients than this, people look for services rather than for instances. */
+const MANY_CLIENTS = 30;
 
 /** The items of a list that belong to one service. */
 export interface Service<Item> {
@@ -25,21 +29,34 @@ export interface Service<Item> {
 
 /** Groups items by the service of their client, in the order of their first items. */
 export function byService<Item>(cluster: Cluster, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
-  return Array.from(indexed(items, (item) => serviceOf(cluster, clientOf(item))).values(), (same) => {
-    const clients = unique(same, clientOf) as NonEmpty<Client>;
-    return {
-      items: same,
-      clients,
-      // Getters, since most lists show only a few of their services.
-      get name() {
-        const [name, work] = [serviceName(clients, knownIds(cluster)), workOf(cluster, clients[0])];
-        return work === null ? name : message`${name} (${work.kind} ${typed(work.kind, work.name)})`;
-      },
-      get id() {
-        return serviceId(clients, knownIds(cluster));
-      },
-    };
+  const all = indexed(items, (item) => serviceOf(cluster, clientOf(item)));
+  return Array.from(all.values(), (same) => serviceFrom(cluster, same, clientOf, workOf(cluster, clientOf(same[0]))));
+}
+
+/** Like {@link byService}, for the users of one topic. There, clients with one generic id are told apart only if their groups differ. */
+export function byServiceInTopic<Item>(cluster: Cluster, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
+  return byServiceKey(items, (item) => clientOf(item).id).flatMap((same) => {
+    const groups = same.map((item) => workOf(cluster, clientOf(item))).filter((work) => work?.kind === 'group');
+    return unique(groups, (group) => group?.name).length > 1
+      ? byService(cluster, same, clientOf)
+      : serviceFrom(cluster, same, clientOf, null);
   });
+}
+
+function serviceFrom<Item>(cluster: Cluster, items: NonEmpty<Item>, clientOf: (item: Item) => Client, work: Work | null): Service<Item> {
+  const clients = unique(items, clientOf) as NonEmpty<Client>;
+  return {
+    items,
+    clients,
+    // Getters, since most lists show only a few of their services.
+    get name() {
+      const name = serviceName(clients, knownIds(cluster));
+      return work === null ? name : message`${name} (${work.kind === 'group' ? 'group' : 'writes to'} ${typed(work.kind, work.name)})`;
+    },
+    get id() {
+      return serviceId(clients, knownIds(cluster));
+    },
+  };
 }
 
 /** A key that is equal for the instances of one service. Clients with a generic id are told apart by their work, or else by their host. */
@@ -58,8 +75,20 @@ export function services(cluster: Cluster, clients: readonly Client[], most?: nu
   return say.listed(names, most);
 }
 
+/** Whether to show services instead of these `count` clients, in a list that has room for `most`. */
+export function isWorthFolding(cluster: Cluster, count: number, most: number): boolean {
+  return count > most || allClients(cluster).length > MANY_CLIENTS;
+}
+
+/** A service's name for a cell of a table, without quotes. It leaves out a group or topic that the row has anyway. */
+export function serviceCell(cluster: Cluster, { clients, name }: Service<unknown>, ...stated: readonly (string | undefined)[]): Message {
+  const work = workOf(cluster, clients[0]);
+  const words = work !== null && stated.includes(work.name) ? serviceName(clients, knownIds(cluster)) : name;
+  return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));
+}
+
 const serviceKeys = derived(() => new Map<Client, string>());
-const allClients = derived(({ profiles }) => Array.from(profiles.all(), ({ client }) => client));
+const allClients = derived(({ clients }) => [...clients.all()]);
 const knownIds = derived((cluster) => new KnownIds(allClients(cluster)));
 
 /** What tells a client with a generic id from others with that id. */

@@ -13,6 +13,10 @@ export class Clients extends Store {
   readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS);
   #serial = 0;
 
+  all(): Iterable<Client> {
+    return this.#clients.values();
+  }
+
   of(id: string | null, host: string): Client {
     return this.#clients.ensure(clientIdentity(id, host), () => ({
       serial: this.#serial++,

@@ -55,7 +55,7 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: S
   yield* createdRows(cluster, options);
   yield* versionRows(scope, packets);
   yield* connectionRows(scope, packets);
-  yield* traffic.summaryRows();
+  yield* traffic.summaryRows(options.foldsFindings);
   yield* rebalanceRows(scope, packets);
   yield* pathRows(scope);
   yield* profileRows(scope, packets);

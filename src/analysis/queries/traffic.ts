@@ -1,5 +1,8 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { messageText, withMessages } from '../../contract/message.ts';
 import type { CaptureRow } from '../../contract/rows.ts';
+import type { ServiceFlowRow, ServiceTopicRow } from '../../contract/service-rows.ts';
+import { SHOWN_FLOWS } from '../../contract/service-rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import type {
   Deliveries,
@@ -18,7 +21,9 @@ import type { Group } from '../entities/groups.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts';
 import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../entities/topics.ts';
-import { codecsText, plus } from '../entities/traffic.ts';
+import { codecsText, joinFlows, plus } from '../entities/traffic.ts';
+import * as say from '../findings/say.ts';
+import { byServiceInTopic, isWorthFolding, type Service, serviceCell } from '../findings/services.ts';
 import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
@@ -30,6 +35,7 @@ import { hasLag, isCommitted, LagQuery, lagOf, lagSum, type Offset, rounded } fr
 import { LeaderQuery } from './leaders.ts';
 import { lossesIn } from './losses.ts';
 import { bytesOverTime } from './over-time.ts';
+import { flowsByService } from './service-flows.ts';
 
 const NAMED_PRODUCERS = 3;
 /** The number of topic rows, and of group rows (one for each group and topic), that `summary` shows. */
@@ -88,66 +94,109 @@ export class TrafficQuery {
     yield* this.partitions();
   }
 
+  /** The rows for a terminal, on which the flows of a service's instances are added up. */
+  *screenRows(): Generator<TrafficRow> {
+    yield* this.topics();
+    for (const ofTopic of this.#flowsByTopic()) {
+      for (const [role, flows] of indexed(ofTopic, (flow) => flow.role)) {
+        const services = role === 'follower' ? null : flowsByService(this.#cluster, flows, SHOWN_FLOWS);
+        yield* services?.map((service) => this.#serviceRow(service)) ?? this.flows(flows);
+      }
+    }
+    yield* this.partitions();
+    yield* this.groups();
+    yield* this.lags();
+  }
+
   get totals(): Pick<CaptureRow, 'topics' | 'groups'> {
     const groups = new Set(this.#offsets.map(({ group }) => group));
     return { topics: new Set(this.#flows.map(({ topic }) => topic)).size, groups: groups.size };
   }
 
   /** The largest topics and groups, for `summary`. */
-  summaryRows(): (TopicRow | GroupRow)[] {
-    return [...this.topics(SUMMARY_ROWS), ...this.groups(SUMMARY_ROWS)];
+  summaryRows(isForPeople = false): (TopicRow | GroupRow)[] {
+    const largest = this.#flowsByTopic().slice(0, SUMMARY_ROWS);
+    return [
+      ...largest.map((flows) => (isForPeople ? this.#topicWithServices(flows) : this.#topicRow(flows))),
+      ...this.groups(SUMMARY_ROWS),
+    ];
   }
 
-  *topics(most?: number): Generator<TopicRow> {
-    for (const flows of this.#flowsByTopic().slice(0, most)) {
-      const producers = flows.filter(({ role }) => role === 'producer');
-      const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
-      yield {
-        type: 'topic',
-        ...topicMembers(flows[0].topic),
-        records: total(flows, 'producer', 'records'),
-        bytes: total(flows, 'producer', 'bytes'),
-        recordsRefused: total(flows, 'producer', 'recordsRefused'),
-        recordsAborted: producers.map(({ recordsAborted }) => recordsAborted).reduce(plus, null),
-        bytesConsumed: total(flows, 'consumer', 'bytes'),
-        bytesReplicated: total(flows, 'follower', 'bytes'),
-        producers: ids.slice(0, NAMED_PRODUCERS),
-        producerCount: ids.length,
-        bytesOverTime: this.#bytesOverTime(producers),
-      };
-    }
+  *topics(): Generator<TopicRow> {
+    for (const flows of this.#flowsByTopic()) yield this.#topicRow(flows);
+  }
+
+  #topicRow(flows: NonEmpty<Flow>): TopicRow {
+    const producers = flows.filter(({ role }) => role === 'producer');
+    const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
+    return {
+      type: 'topic',
+      ...topicMembers(flows[0].topic),
+      records: total(flows, 'producer', 'records'),
+      bytes: total(flows, 'producer', 'bytes'),
+      recordsRefused: total(flows, 'producer', 'recordsRefused'),
+      recordsAborted: producers.map(({ recordsAborted }) => recordsAborted).reduce(plus, null),
+      bytesConsumed: total(flows, 'consumer', 'bytes'),
+      bytesReplicated: total(flows, 'follower', 'bytes'),
+      producers: ids.slice(0, NAMED_PRODUCERS),
+      producerCount: ids.length,
+      bytesOverTime: this.#bytesOverTime(producers),
+    };
+  }
+
+  #topicWithServices(flows: NonEmpty<Flow>): TopicRow | ServiceTopicRow {
+    const [cluster, row] = [this.#cluster, this.#topicRow(flows)];
+    const producers = flows.filter(({ role }) => role === 'producer');
+    const all = byServiceInTopic(cluster, producers, ({ origin }) => origin.client);
+    if (all.length === producers.length || !isWorthFolding(cluster, producers.length, NAMED_PRODUCERS - 1)) return row;
+    const largest = largestFirst(all, ({ items }) => sumOf(items, ({ bytes }) => bytes));
+    const services = say.listed(
+      largest.map((service) => serviceCell(cluster, service, row.topic)),
+      NAMED_PRODUCERS - 1,
+    );
+    return withMessages({ ...row, services: messageText(services) }, { services });
   }
 
   *flows(flows = this.#flows): Generator<FlowRow> {
-    for (const flow of flows) {
-      const { role, origin, principal, requests, uncounted, acks, batches } = flow;
-      const { recordsAborted, transactionsCommitted: committed, transactionsAborted: aborted } = flow;
-      yield {
-        type: 'flow',
-        role,
-        clientId: origin.client.id,
-        client: hostText(origin.client.host),
-        principal,
-        group: flow.group?.id ?? null,
-        ...topicMembers(flow.topic),
-        requests,
-        records: total([flow], role, 'records'),
-        bytes: total([flow], role, 'bytes'),
-        recordsRefused: total([flow], 'producer', 'recordsRefused'),
-        recordsAborted,
-        transactions: committed + aborted === 0 ? null : { committed, aborted },
-        deliveries: flow.shareGroup === null ? null : deliveryMembers(this.#deliveries.get(flowKey(flow)) ?? []),
-        uncounted,
-        errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
-        acks,
-        compression: codecsText(flow.codecs),
-        recordsPerBatch: batches === 0 ? null : rounded(flow.records / batches),
-        latencyMs: flow.latency.percentiles(),
-        firstTime: isoTime(flow.first),
-        lastTime: isoTime(origin.last),
-        bytesOverTime: this.#bytesOverTime([flow]),
-      };
-    }
+    for (const flow of flows) yield this.#flowRow(flow);
+  }
+
+  #serviceRow(instances: Service<Flow>): ServiceFlowRow {
+    const { items } = instances;
+    const service = serviceCell(this.#cluster, instances, items[0].topic.name, items[0].group?.id);
+    const row = { ...this.#flowRow(items.reduce(joinFlows), items), service: messageText(service), instances: items.length };
+    return withMessages(row, { service });
+  }
+
+  /** `flow` is the sum of `instances`. */
+  #flowRow(flow: Flow, instances: readonly Flow[] = [flow]): FlowRow {
+    const { role, origin, principal, requests, uncounted, acks, batches } = flow;
+    const { recordsAborted, transactionsCommitted: committed, transactionsAborted: aborted } = flow;
+    return {
+      type: 'flow',
+      role,
+      clientId: origin.client.id,
+      client: hostText(origin.client.host),
+      principal,
+      group: flow.group?.id ?? null,
+      ...topicMembers(flow.topic),
+      requests,
+      records: total([flow], role, 'records'),
+      bytes: total([flow], role, 'bytes'),
+      recordsRefused: total([flow], 'producer', 'recordsRefused'),
+      recordsAborted,
+      transactions: committed + aborted === 0 ? null : { committed, aborted },
+      deliveries: flow.shareGroup === null ? null : deliveryMembers(instances.flatMap((each) => this.#deliveries.get(flowKey(each)) ?? [])),
+      uncounted,
+      errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
+      acks,
+      compression: codecsText(flow.codecs),
+      recordsPerBatch: batches === 0 ? null : rounded(flow.records / batches),
+      latencyMs: flow.latency.percentiles(),
+      firstTime: isoTime(flow.first),
+      lastTime: isoTime(origin.last),
+      bytesOverTime: this.#bytesOverTime([flow]),
+    };
   }
 
   *partitions(): Generator<PartitionRow> {

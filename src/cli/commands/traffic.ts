@@ -22,7 +22,7 @@ export async function run(parsed: Arguments<typeof trafficOptions>, streams: Str
     let lost = {};
     const rows: TrafficAnswer['rows'] = (record) => {
       lost = record.lost;
-      if (isScreen) return candidateRows(answer.rows(record), leftOut);
+      if (isScreen) return candidateRows(answer.screenRows(record), leftOut);
       return !printsTables(parsed, streams) || parsed.rows === 'topic' ? answer.rows(record) : answer.query(record).tableRows();
     };
     const showScreen: ShowRows<TrafficRow> = (shown, printer, cells) => {

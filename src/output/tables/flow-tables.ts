@@ -1,6 +1,7 @@
-import { grouped, type NonEmpty } from '../../base/collections.ts';
+import { grouped, isNonEmpty, type NonEmpty, sumOf } from '../../base/collections.ts';
 import { bytesText, countText, durationText, many, millisText } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
+import { type ServiceFlowRow, type ServiceTopicRow, SHOWN_FLOWS } from '../../contract/service-rows.ts';
 import type {
   Deliveries,
   FlowRow,
@@ -19,7 +20,6 @@ import { tableOf } from './table-of.ts';
 
 /** Row limits for a terminal without --rows. */
 const MAX_TOPICS = 15;
-const MAX_CLIENTS = 5;
 const MAX_ROWS = 20;
 const MAX_CANDIDATE_ROWS = 5000;
 /** A table is laid out in memory, so a longer one is printed in parts. */
@@ -32,13 +32,15 @@ export function* candidateRows(rows: Iterable<TrafficRow>, leftOut: LeftOut): Ge
   const kept = { topic: 0, flow: 0, partition: 0, group: 0, lag: 0, failing: 0 };
   for (const row of rows) {
     if (kept[row.type === 'flow' && hasErrors(row) ? 'failing' : row.type]++ < MAX_CANDIDATE_ROWS) yield row;
-    else leftOut[row.type] = (leftOut[row.type] ?? 0) + 1;
+    else leftOut[row.type] = (leftOut[row.type] ?? 0) + (row.type === 'flow' ? instancesOf(row) : 1);
   }
 }
 
 export type LeftOut = Partial<Record<TrafficRow['type'], number>>;
 
 const hasErrors = ({ errors }: FlowRow) => Object.keys(errors).length > 0;
+
+const instancesOf = (row: FlowRow | ServiceFlowRow) => ('instances' in row ? row.instances : 1);
 
 function ofType<Type extends TrafficRow['type']>(rows: readonly TrafficRow[], type: Type) {
   return rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
@@ -52,7 +54,11 @@ export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinte
     isEmpty = false;
     const tables = {
       topic: () => topicTable(ofType(part, 'topic'), cells),
-      flow: () => flowTable(ofType(part, 'flow'), [], cells),
+      flow: () =>
+        flowTable(
+          grouped(ofType(part, 'flow'), topicText).map((flows) => ({ flows, hidden: [] })),
+          cells,
+        ),
       group: () => groupTable(ofType(part, 'group'), cells),
       lag: () => lagTable(ofType(part, 'lag'), cells),
       partition: () => partitionTable(ofType(part, 'partition'), cells),
@@ -96,13 +102,8 @@ export function showTraffic(
     };
   };
   const first = <Row>(all: Row[]) => all.slice(0, MAX_ROWS);
-  const [topics, flows] = [ofType(rows, 'topic'), ofType(rows, 'flow')];
   const tables = [
-    table(
-      flows,
-      (shown) => flowTable(shown, topics, cells),
-      (all) => largestFlows(all, topics),
-    ),
+    largestFlowTable(ofType(rows, 'flow'), ofType(rows, 'topic'), leftOut, cells),
     table(ofType(rows, 'group'), groupTable, first),
     table(ofType(rows, 'lag'), lagTable, (all) => first(all.filter(({ lag }) => lag))),
     table(ofType(rows, 'partition'), partitionTable, (all) =>
@@ -141,19 +142,44 @@ export function shortTrafficTables(topics: readonly TopicRow[], groups: readonly
   return [{ ...topicTable(written, cells), title: 'Largest topics', footers }, groupTable(groups, cells)];
 }
 
+/** What the table of flows has of one topic. */
+interface TopicFlows {
+  readonly total?: TopicRow | undefined;
+  readonly flows: NonEmpty<FlowRow>;
+  /** The flows of its clients that get no line of their own. */
+  readonly hidden: readonly FlowRow[];
+}
+
 /**
- * The flows to show. Some with errors are included whatever their size, so that a client whose requests all fail is not dropped. Followers
- * are shown only if there are no clients.
+ * The largest flows of the largest topics. Some with errors are included whatever their size, so that a client whose requests all fail is
+ * not dropped. Followers are shown only if there are no clients.
  */
-function largestFlows(flows: readonly FlowRow[], topics: readonly TopicRow[]): FlowRow[] {
-  const clients = flows.filter(({ role }) => role !== 'follower');
-  const largest = new Set(topics.slice(0, MAX_TOPICS).map(({ topic }) => topic));
-  const chosen = (clients.length > 0 ? clients : flows).filter(({ topic }) => largest.has(topic));
-  const shown = new Set([
-    ...clients.filter(hasErrors).slice(0, MAX_CLIENTS),
-    ...grouped(chosen, ({ topic, role }) => [topic, role]).flatMap((each) => each.slice(0, MAX_CLIENTS)),
-  ]);
-  return flows.filter((flow) => shown.has(flow));
+function largestFlowTable(all: readonly FlowRow[], topics: readonly TopicRow[], leftOut: LeftOut, cells: Cells): Table {
+  const clients = all.filter(({ role }) => role !== 'follower');
+  const ranks = new Map(topics.map((row, rank) => [topicText(row), rank]));
+  const rankOf = (row: FlowRow) => ranks.get(topicText(row)) ?? topics.length;
+  const failing = new Set(clients.filter(hasErrors).slice(0, SHOWN_FLOWS));
+  const byTopic = grouped(clients.length > 0 ? clients : all, topicText).sort(([one], [other]) => rankOf(one) - rankOf(other));
+  const shown = byTopic.flatMap((own): TopicFlows[] => {
+    const rank = rankOf(own[0]);
+    const largest = new Set(rank < MAX_TOPICS ? grouped(own, ({ role }) => role).flatMap(withoutRest) : []);
+    const isShown = (flow: FlowRow) => largest.has(flow) || failing.has(flow);
+    const flows = own.filter(isShown);
+    return isNonEmpty(flows) ? [{ total: topics[rank], flows, hidden: own.filter((flow) => !isShown(flow)) }] : [];
+  });
+  const lines = shown.flatMap(({ flows }) => flows);
+  const more = sumOf(all, instancesOf) - sumOf(lines, instancesOf) + (leftOut.flow ?? 0);
+  const moreTopics = topics.length + (leftOut.topic ?? 0) - shown.length;
+  const rest = byTopic.length > shown.length ? many(moreTopics, 'more topic') : `${countText(more)} more`;
+  const isFolded = lines.some((row) => instancesOf(row) > 1);
+  const footers =
+    more > 0 || isFolded ? [cells.command(['traffic', '--rows', 'flow'], more > 0 ? `and ${rest}: ` : 'Each instance: ')] : [];
+  return { ...flowTable(shown, cells, leftOut.flow !== undefined), footers };
+}
+
+/** The line that counts the other flows takes the place of the last one. */
+function withoutRest(flows: readonly FlowRow[]): readonly FlowRow[] {
+  return flows.length > SHOWN_FLOWS ? flows.slice(0, SHOWN_FLOWS - 1) : flows;
 }
 
 const count = (value: number | null, cells: Cells) => cells.orUnknown(value === null ? null : countText(value));
@@ -165,9 +191,6 @@ const cluster = ({ clusterId }: TopicMembers, cells: Cells) => (clusterId ? cell
 const topicText = ({ topic, clusterId }: TopicMembers) => (clusterId ? `${topic} (cluster ${clusterId})` : topic);
 
 function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
-  const producers = ({ producers, producerCount }: TopicRow) =>
-    producers.map(clientText).join(', ') +
-    (producerCount > producers.length ? ` and ${countText(producerCount - producers.length)} more` : '');
   const table = tableOf(
     'Topics',
     rows,
@@ -182,7 +205,8 @@ function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
       { heading: 'over time', cell: (row) => cells.good(sparkline(row.bytesOverTime)) },
       {
         heading: 'producers',
-        cell: (row) => (row.producerCount === 0 ? cells.muted(cells.isFiltered ? 'none match' : 'none seen') : cells.plain(producers(row))),
+        cell: (row) =>
+          row.producerCount === 0 ? cells.muted(cells.isFiltered ? 'none match' : 'none seen') : cells.plain(producersText(row)),
       },
     ],
     cells,
@@ -190,30 +214,57 @@ function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
   return { ...table, prose: true };
 }
 
+function producersText(row: TopicRow | ServiceTopicRow): string {
+  if ('services' in row) return row.services;
+  const more = row.producerCount - row.producers.length;
+  return row.producers.map(clientText).join(', ') + (more > 0 ? ` and ${countText(more)} more` : '');
+}
+
 export function clientText(clientId: string | null): string {
   return clientId || '(no client id)';
 }
 
 const directions = { producer: 'from', consumer: 'to', follower: 'to follower' } as const;
-const roles = Object.keys(directions);
+const roles = Object.keys(directions) as FlowRow['role'][];
+
+/** A line of the table of flows: a topic with what was written to it, a flow, or the sum of the flows that are left out. */
+interface FlowLine {
+  readonly name: string;
+  readonly isTopic?: true;
+  readonly flow?: FlowRow;
+  readonly volume: Pick<FlowRow, 'records' | 'bytes' | 'bytesOverTime'> | undefined;
+}
+
+/** `isPartial`: some flows are neither among `flows` nor among `hidden`. */
+function flowLines({ total, flows, hidden }: TopicFlows, isPartial: boolean): FlowLine[] {
+  const ambiguous = new Set(grouped(flows, ({ role, clientId }) => [role, clientId]).flatMap((same) => (same.length > 1 ? same : [])));
+  const lineOf = (flow: FlowRow | ServiceFlowRow): FlowLine => {
+    const client = 'service' in flow ? flow.service : clientText(flow.clientId) + (ambiguous.has(flow) ? ` at ${flow.client}` : '');
+    return { name: `${directions[flow.role]} ${client}${flow.group === null ? '' : ` (${flow.group})`}`, flow, volume: flow };
+  };
+  const lines = roles.flatMap((role) => {
+    const [own, rest] = [flows, hidden].map((all) => all.filter((flow) => flow.role === role)) as [FlowRow[], FlowRow[]];
+    if (rest.length === 0) return own.map(lineOf);
+    const sum = (member: 'records' | 'bytes') =>
+      isPartial || rest.every((flow) => flow[member] === null) ? null : sumOf(rest, (flow) => flow[member] ?? 0);
+    const clients = many(sumOf(rest, instancesOf), `${own.length > 0 ? 'more ' : ''}${role}`);
+    const name = `${role === 'producer' ? 'from' : 'to'} ${isPartial ? 'at least ' : ''}${clients}`;
+    return [...own.map(lineOf), { name, volume: { records: sum('records'), bytes: sum('bytes'), bytesOverTime: null } }];
+  });
+  return [
+    { name: topicText(flows[0]), isTopic: true, volume: total?.producerCount ? total : undefined },
+    ...lines.map((line, at) => ({ ...line, name: `${at === lines.length - 1 ? '└' : '├'} ${line.name}` })),
+  ];
+}
 
 /** Each topic on a line of its own, with its clients below it. */
-function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells: Cells): Table {
-  const ranks = new Map(topics.map(({ topic }, rank) => [topic, rank]));
-  const byTopic = grouped(flows, topicText).sort(([one], [other]) => (ranks.get(one.topic) ?? 0) - (ranks.get(other.topic) ?? 0));
-  const ambiguous = new Set(
-    grouped(flows, ({ topic, role, clientId }) => [topic, role, clientId]).flatMap((same) => (same.length > 1 ? same : [])),
-  );
-  const lines = byTopic.flatMap((each) => [
-    topicText(each[0]),
-    ...each.sort((one, other) => roles.indexOf(one.role) - roles.indexOf(other.role)),
-  ]);
-  const last = new Set(byTopic.map((each) => each.at(-1)));
-  const name = (row: FlowRow) => {
-    const client = clientText(row.clientId) + (ambiguous.has(row) ? ` at ${row.client}` : '');
-    return `${last.has(row) ? '└' : '├'} ${directions[row.role]} ${client}${row.group === null ? '' : ` (${row.group})`}`;
-  };
-  const ofFlow = (cell: (row: FlowRow) => Cell | null) => (line: FlowRow | string) => (typeof line === 'string' ? null : cell(line));
+function flowTable(topics: readonly TopicFlows[], cells: Cells, isPartial = false): Table {
+  const flows = topics.flatMap((topic) => topic.flows);
+  const lines = topics.flatMap((topic) => flowLines(topic, isPartial));
+  const ofFlow =
+    (cell: (row: FlowRow) => Cell | null) =>
+    ({ flow }: FlowLine) =>
+      flow ? cell(flow) : null;
   const extra = (heading: string, text: (row: FlowRow) => string | number | null, isNumber = false) => ({
     heading,
     isNumber,
@@ -229,19 +280,19 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
     'Producers and consumers',
     lines,
     [
-      { heading: 'topic, client (group)', cell: (line) => (typeof line === 'string' ? cells.subject(line) : cells.plain(name(line))) },
-      { heading: 'records', isNumber: true, cell: ofFlow((row) => count(row.records, cells)) },
+      { heading: 'topic, client (group)', cell: (line) => (line.isTopic ? cells.subject(line.name) : cells.plain(line.name)) },
+      { heading: 'records', isNumber: true, cell: ({ volume }) => (volume ? count(volume.records, cells) : null) },
       { heading: 'aborted', isNumber: true, cell: ofFlow((row) => aborted(row, cells)) },
       deliveries('again', 'deliveredAgain', 'notable'),
       deliveries('accepted', 'accepted', 'plain'),
       deliveries('released', 'released', 'notable'),
       deliveries('rejected', 'rejected', 'notable'),
-      { heading: 'bytes', isNumber: true, cell: ofFlow((row) => size(row.bytes, cells)) },
-      { heading: 'over time', cell: ofFlow((row) => cells.good(sparkline(row.bytesOverTime))) },
+      { heading: 'bytes', isNumber: true, cell: ({ volume }) => (volume ? size(volume.bytes, cells) : null) },
+      { heading: 'over time', cell: ({ volume }) => (volume ? cells.good(sparkline(volume.bytesOverTime)) : null) },
       extra('transactions', transactionsText),
       extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)),
       extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
-      extra('host', (row) => row.client),
+      extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)),
       extra('codec', (row) => row.compression),
       extra('per batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
       extra('principal', (row) => row.principal),
@@ -251,6 +302,7 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
   );
   return withNotes(
     table,
+    topics.some(({ total }) => total && total.producerCount > 0) && "a topic's line is the total written",
     flows.some(({ recordsAborted }) => recordsAborted) && 'records include aborted ones, which read_committed consumers drop',
     flows.some((row) => row.deliveries?.deliveredAgain) && 'again: records that the share group had been given before',
   );

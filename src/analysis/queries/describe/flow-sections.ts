@@ -1,4 +1,4 @@
-import { grouped, indexed, interned, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { grouped, indexed, interned, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Client } from '../../../origin/origin.ts';
@@ -6,12 +6,14 @@ import type { Loss } from '../../entities/losses.ts';
 import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
-import { codecsText } from '../../entities/traffic.ts';
+import { codecsText, joinFlows } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { serviceCell } from '../../findings/services.ts';
 import { partialReadersOf } from '../../inference/consumers/partial-readers.ts';
 import { lossesIn } from '../losses.ts';
 import { factsOf } from '../profiles/client-facts.ts';
+import { flowsByService } from '../service-flows.ts';
 import { flowKey, total } from '../traffic.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, type Quantity, quantityColumn } from './quantity.ts';
@@ -21,17 +23,43 @@ import { ABNORMAL, type Column, clientNames, name, namesOnOwnPage, numberRanges,
 /** Some flows, and what the page is about. Its tables needn't name that. */
 export interface FlowView {
   readonly flows: readonly Flow[];
-  readonly about: 'topic' | 'group' | 'client' | 'clients';
+  readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
 }
 
 const unlessZero = (value: number | null | undefined) => value || null;
 
-export function nameColumns({ flows, about }: FlowView): Column<Flow>[] {
+/** More instances than this get one row for their service, except with `--full`. */
+const MAX_INSTANCE_ROWS = 3;
+
+/** A row of a table: the flow of one client, or the sum of the flows of a service's `instances`. */
+interface FlowSum extends Flow {
+  readonly instances: NonEmpty<Flow>;
+  readonly service?: Message;
+}
+
+/** The pages of a group and of one service are about its instances, so they have a row for each. */
+function rowsOf({ cluster, isFull }: PageFacts, flows: readonly Flow[], { about }: FlowView): FlowSum[] {
+  const alone = (flow: Flow): FlowSum => ({ ...flow, instances: [flow] });
+  if (isFull || !(about === 'topic' || about === 'services')) return flows.map(alone);
+  return [...indexed(flows, ({ topic }) => topic).values()].flatMap(
+    (ofTopic) =>
+      flowsByService(cluster, ofTopic, MAX_INSTANCE_ROWS)?.map((service) => {
+        const sum = service.items.reduce(joinFlows);
+        return { ...sum, instances: service.items, service: serviceCell(cluster, service, sum.topic.name, sum.group?.id) };
+      }) ?? ofTopic.map(alone),
+  );
+}
+
+export function nameColumns({ flows, about }: FlowView): Column<Flow & Pick<FlowSum, 'service'>>[] {
   const clients = flows.map(({ origin }) => origin.client);
-  const nameOf = about === 'clients' ? namesOnOwnPage(clients) : clientNames(clients);
-  const client: Column<Flow> = { heading: 'client', of: ({ origin }) => nameOf(origin.client), isName: true };
+  const nameOf = about === 'clients' || about === 'services' ? namesOnOwnPage(clients) : clientNames(clients);
+  const client = {
+    heading: 'client',
+    of: (flow: Flow & Pick<FlowSum, 'service'>) => flow.service ?? nameOf(flow.origin.client),
+    isName: true,
+  } as const;
   const topic: Column<Flow> = { heading: 'topic', of: (flow) => topicName(flow.topic) };
-  return { topic: [client], group: [client, topic], client: [topic], clients: [topic, client] }[about];
+  return { topic: [client], group: [client, topic], client: [topic], clients: [topic, client], services: [topic, client] }[about];
 }
 
 function compression({ codecs }: Flow): Message | null {
@@ -61,27 +89,28 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
   const flows = view.flows.filter(({ role }) => role === 'producer');
   if (flows.length === 0) return { title, absent: 'writes' };
   const byFlow = indexed(facts.sent, flowKey);
-  const sentBy = (flow: Flow) => byFlow.get(flowKey(flow)) ?? [];
-  const sum = (member: 'records' | 'acknowledged' | 'bytes') => (flow: Flow) =>
+  const sentIn = (flow: Flow) => byFlow.get(flowKey(flow)) ?? [];
+  const sentBy = ({ instances }: FlowSum) => instances.flatMap(sentIn);
+  const sum = (member: 'records' | 'acknowledged' | 'bytes') => (flow: FlowSum) =>
     count(
       sumOf(sentBy(flow), (each) => each[member]),
-      sentBy(flow).length === 0 || facts.isUndercounted(flow),
+      flow.instances.some((each) => sentIn(each).length === 0 || facts.isUndercounted(each)),
     );
-  const idempotence = ({ origin }: Flow) => {
-    const values = cluster.profiles.of(origin.client)?.settings.get('enable.idempotence');
-    return values ? plain(values.map((value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
+  const idempotence = ({ instances }: FlowSum) => {
+    const values = instances.flatMap(({ origin }) => cluster.profiles.of(origin.client)?.settings.get('enable.idempotence') ?? []);
+    return values.length > 0 ? plain(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
   };
   const keys = new Set(flows.map(flowKey));
   const duplicates = duplicatesOf(cluster).filter(({ retry }) => keys.has(flowKey(retry)) && scope.overlaps(retry.origin.first));
   return table(
     facts,
     title,
-    flows,
+    rowsOf(facts, flows, view),
     [
       ...nameColumns(view),
       { heading: 'acks', of: ({ acks }) => (acks === null ? null : message`${acks === -1 ? 'all' : acks}`) },
       quantityColumn(facts, 'sent', sum('records')),
-      quantityColumn(facts, 'acknowledged', (flow: Flow) => (flow.acks === 0 ? null : sum('acknowledged')(flow))),
+      quantityColumn(facts, 'acknowledged', (flow: FlowSum) => (flow.acks === 0 ? null : sum('acknowledged')(flow))),
       {
         heading: 'refused, then retried',
         of: (flow) => unlessZero(Math.max(0, sumOf(sentBy(flow), ({ refused }) => refused) - flow.recordsRefused)),
@@ -112,8 +141,8 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       facts: [
         ...duplicates.map(duplicateSentence),
         ...flows.flatMap((flow) => [
-          ...writeSentences(flow, sentBy(flow)),
-          !view.about.startsWith('client') && transactionSentence(facts, flow),
+          ...writeSentences(flow, sentIn(flow)),
+          (view.about === 'topic' || view.about === 'group') && transactionSentence(facts, flow),
         ]),
       ],
     },
@@ -191,19 +220,25 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
   const flows = view.flows.filter(({ role }) => role === 'consumer');
   if (flows.length === 0) return { title, absent: 'reads' };
   const deliveries = indexed(facts.shareDeliveries, flowKey);
-  const [readings, rereadsOf] = [readingsOf(facts), rereadCounter(facts)];
-  const shared = (flow: Flow) => (deliveries.has(flowKey(flow)) ? totalDeliveries(deliveries.get(flowKey(flow)) ?? []) : null);
-  const groupNames = (flow: Flow) => facts.groupsOf(flow).map(({ id }) => name('group', id));
+  const [readingsIn, rereadsIn] = [readingsOf(facts), rereadCounter(facts)];
+  const readings = ({ instances }: FlowSum) => instances.flatMap((flow) => readingsIn(flow));
+  const rereadsOf = ({ instances }: FlowSum) => sumOf(instances, (flow) => rereadsIn(flow) ?? 0);
+  const shared = ({ instances }: FlowSum) => {
+    const own = instances.flatMap((flow) => deliveries.get(flowKey(flow)) ?? []);
+    return own.length > 0 ? totalDeliveries(own) : null;
+  };
+  const groupNames = ({ instances }: FlowSum) => instances.flatMap((flow) => facts.groupsOf(flow)).map(({ id }) => name('group', id));
+  const rows = rowsOf(facts, flows, view);
   const isOfGroup = view.about === 'group';
-  const volume = (member: 'records' | 'bytes') => (flow: Flow) => volumeOf(facts, [flow], 'consumer', member, isOfGroup);
+  const volume = (member: 'records' | 'bytes') => (flow: FlowSum) => volumeOf(facts, flow.instances, 'consumer', member, isOfGroup);
   const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
-  const parts: Column<Flow>[] = [
+  const parts: Column<FlowSum>[] = [
     { heading: 'before fetch offset', of: (flow) => unlessZero(sumOf(readings(flow), ({ discarded }) => discarded)) },
     { heading: 'read again', of: (flow) => unlessZero(shared(flow)?.deliveredAgain ?? rereadsOf(flow)) },
     // A broker names aborted transactions only to a consumer with read_committed.
     { heading: 'aborted', of: ({ recordsAborted }) => (hasAborts ? (recordsAborted ?? plain('unknown')) : null) },
   ];
-  const included = parts.filter((part) => flows.some(part.of)).map(({ heading }) => plain(`"${heading}"`));
+  const included = parts.filter((part) => rows.some(part.of)).map(({ heading }) => plain(`"${heading}"`));
   const inSeveral = unique(
     flows.filter((flow) => facts.groupsOf(flow).length > 1),
     ({ origin }) => origin.client,
@@ -211,7 +246,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
   return table(
     facts,
     title,
-    flows,
+    rows,
     [
       ...nameColumns(view),
       !isOfGroup && { heading: 'group', of: (flow) => (groupNames(flow).length > 0 ? say.listed(groupNames(flow)) : null) },

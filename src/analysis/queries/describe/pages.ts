@@ -6,6 +6,7 @@ import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { nearest } from '../../../base/text/nearest.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { serviceKey } from '../../../contract/service-name.ts';
 import { spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
@@ -17,6 +18,7 @@ import type { Group } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { byService, isWorthFolding, services as serviceNames } from '../../findings/services.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
 import { sendsPollInterval } from '../../inference/groups/poll-timeouts.ts';
 import { isCommitted } from '../lag.ts';
@@ -44,7 +46,7 @@ import { memberActivitySection } from './member-activity-section.ts';
 import { offsetSection } from './offset-section.ts';
 import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
-import { activitySection, identityOf, settingSection } from './profile-sections.ts';
+import { activitySection, identityOf, serviceSection, settingSection } from './profile-sections.ts';
 import { quantityText } from './quantity.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { brokerFollowerSection, leaderChangeSection, reassignmentSection, topicFollowerSection } from './replica-sections.ts';
@@ -56,6 +58,10 @@ import { growthOf, keySection, partitionSection, partitionsOf, recordSection } f
 
 /** A page of more clients than this leaves out the profiles and settings of the others. */
 const MAX_PROFILED_CLIENTS = 20;
+/** A page of several services prints only what is unusual in the profiles, so it can take more. */
+const MAX_PROFILED_OF_SERVICES = 200;
+/** A page of more clients than this is divided by service, if it has several. */
+const MAX_UNDIVIDED_CLIENTS = 5;
 
 /** `subjects` are one topic, group or broker, or some clients with their hosts. */
 export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
@@ -218,16 +224,18 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   const groups = [...new Set([...joined, ...flows.flatMap((flow) => facts.groupsOf(flow)), ...commits.map(({ group }) => group)])];
   const failures = facts.failures.filter(({ origin }) => isOwn(origin));
   const topics = [...new Set([...flows, ...failures].flatMap(({ topic }) => topic ?? []))];
-  const profiles = clients.slice(0, MAX_PROFILED_CLIENTS).flatMap((client) => {
+  const hasOneKey = unique(clients, (client) => serviceKey(client.id)).length === 1;
+  const services = hasOneKey ? byService(cluster, clients, (client) => client) : [];
+  const isDivided = services.length > 1 && isWorthFolding(cluster, clients.length, MAX_UNDIVIDED_CLIENTS);
+  const profiles = clients.slice(0, isDivided ? MAX_PROFILED_OF_SERVICES : MAX_PROFILED_CLIENTS).flatMap((client) => {
     const profile = cluster.profiles.of(client);
     return profile ? { client, row: profileRow(cluster, profile, options.packets) } : [];
   });
   const view = {
     flows: [...indexed(flows, ({ topic }) => topic).values()].flat(),
-    about: clients.length > 1 ? 'clients' : 'client',
+    about: isDivided ? 'services' : clients.length > 1 ? 'clients' : 'client',
   } as const;
   const has = (wanted: Flow['role']) => flows.some(({ role }) => role === wanted);
-  const [id, ...otherIds] = unique(clients, (client) => client.id);
   const where = hosts.length > 2 ? say.counted(hosts.length, 'host') : say.listed(hosts.map(say.host));
   const server = usages[0]?.origin.server;
   const introduction = say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages));
@@ -242,11 +250,12 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
     members.length > 0 && memberSection(facts, 'Members of its group', joined),
   ];
   return {
-    title: id && otherIds.length === 0 ? message`client ${say.clientId(id)} on ${where}` : message`host ${where}`,
+    title: clientTitle(facts, clients, where),
     ...pageHead(facts, introduction, [clusterCoverage(facts, usages), ...damagedExchanges(usages)], flows),
     sections: [
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
-      activitySection(facts, profiles, clients.length - profiles.length),
+      ...(isDivided ? [serviceSection(facts, services)] : []),
+      activitySection(facts, profiles, clients.length - profiles.length, isDivided && !facts.isFull),
       ...work.filter((section) => section !== false),
       requestSection(facts, usages, true),
       destinationSection(facts, usages),
@@ -254,6 +263,13 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
     ],
     related: [...groups.map(groupOption), ...topics.map(topicOption)],
   };
+}
+
+function clientTitle({ cluster }: PageFacts, clients: Subjects['clients'], where: Message): Message {
+  const [id, ...otherIds] = unique(clients, (client) => client.id);
+  if (id && otherIds.length === 0) return message`client ${say.clientId(id)} on ${where}`;
+  const isService = id && otherIds.every((other) => serviceKey(other) === serviceKey(id));
+  return isService ? message`clients ${serviceNames(cluster, clients)}` : message`host ${where}`;
 }
 
 function withoutFlows(usages: PageFacts['usages']): Section {

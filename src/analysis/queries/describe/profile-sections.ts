@@ -7,10 +7,12 @@ import { type Message, message, messageOf, plain } from '../../../contract/messa
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import type { Client } from '../../../origin/origin.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import type { Service } from '../../findings/services.ts';
 import { resourcesMessage } from '../../findings/wording/config-changes.ts';
 import type { PageFacts } from './page-facts.ts';
-import { name, namesOnOwnPage, table } from './table.ts';
+import { name, namesOnOwnPage, table, topicName } from './table.ts';
 
 /** The heading of the page has the mechanism, and its tables have the group. */
 const isShownElsewhere = (key: string) => key === 'group.id' || key === 'sasl.mechanism';
@@ -29,8 +31,42 @@ export function identityOf({ cluster }: PageFacts, profiles: readonly Profiled[]
   return [software, logins, mechanisms].filter(({ length }) => length > 0).map(say.listed);
 }
 
+/** The applications that share a generic client id, each with its hosts and the topics that have its records. */
+export function serviceSection(facts: PageFacts, services: readonly Service<Client>[]): Section {
+  const flows = indexed(facts.flows, ({ origin }) => origin.client);
+  const topicsOf = (role: Flow['role']) => (service: Service<Client>) => {
+    const own = service.clients.flatMap((client) => flows.get(client) ?? []).filter((flow) => flow.role === role && flow.records > 0);
+    return own.length > 0
+      ? say.listed(
+          own.map(({ topic }) => topicName(topic)),
+          1,
+        )
+      : null;
+  };
+  const groupsOf = ({ clients }: Service<Client>) => {
+    const groups = clients.flatMap((client) => flows.get(client) ?? []).flatMap((flow) => facts.groupsOf(flow));
+    return groups.length > 0 ? say.listed(groups.map(({ id }) => name('group', id))) : null;
+  };
+  return table(
+    facts,
+    'Services with this id',
+    services,
+    [
+      { heading: 'group', of: groupsOf },
+      { heading: 'writes to', of: topicsOf('producer') },
+      { heading: 'reads from', of: topicsOf('consumer') },
+      { heading: 'hosts', of: ({ clients }) => say.listed(clients.map(({ host }) => say.host(host))) },
+    ],
+    {
+      note: plain('told apart by the group of each host, or else by the topic that it writes to'),
+      prose: true,
+      weightOf: ({ clients }) => clients.length,
+    },
+  );
+}
+
 /** The sentences of the clients' profiles, of which `summary` shows those of the unusual clients. */
-export function activitySection(facts: PageFacts, profiles: readonly Profiled[], otherClients: number): Section {
+export function activitySection(facts: PageFacts, profiles: readonly Profiled[], otherClients: number, isOnlyUnusual: boolean): Section {
   const clients = profiles.map(({ client }) => client);
   const nameOf = namesOnOwnPage(clients);
   // The tables of a page with a time window have other totals than the whole capture.
@@ -39,7 +75,7 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
   const rows = profiles.flatMap(({ client, row }) =>
     Array.from(
       indexed(
-        row.lines.filter((line) => textOf(line)?.length),
+        row.lines.filter((line) => textOf(line)?.length && (line.isUnusual || !isOnlyUnusual)),
         (line) => line.isUnusual && line,
       ).values(),
       (lines, at) => ({ client, lines, isFirst: at === 0 }),
@@ -47,7 +83,7 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
   );
   return table(
     facts,
-    'Activity',
+    isOnlyUnusual ? 'Unusual activity' : 'Activity',
     rows,
     [
       profiles.length > 1 && { heading: '', of: ({ client, isFirst }) => (isFirst ? nameOf(client) : []) },

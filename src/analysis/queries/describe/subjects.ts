@@ -1,5 +1,6 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
+import { serviceKey } from '../../../contract/service-name.ts';
 import type { Client } from '../../../origin/origin.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { descriptions } from '../../entities/assignments.ts';
@@ -107,11 +108,11 @@ function allBrokers({ cluster, brokers, serverUsages, connections }: PageFacts):
 
 /**
  * The subjects of the pages that a choice asks for; null if it matches several names, which get an index. A name has a page for each
- * cluster. A client id has one page for all its hosts, and a host one for all its client ids.
+ * cluster. A client id or a service has one page for all its hosts, and a host one for all its client ids.
  */
 export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Subjects, choice: SubjectChoice): Subjects[] | null {
   if (choice.isClient) {
-    const names = choice.filter?.options.clientId === undefined ? hosts : unique(clients, ({ id }) => id);
+    const names = choice.filter?.options.clientId === undefined ? hosts : unique(clients, ({ id }) => serviceKey(id));
     return names.length === 1 ? [{ ...NO_SUBJECTS, clients, hosts }] : null;
   }
   const names = [...topics.map(({ name }) => `topic ${name}`), ...groups.map(({ id }) => `group ${id}`)];

@@ -1,9 +1,11 @@
-import { grouped, indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import { typed } from '../../../contract/message.ts';
 import type { Chart, TopicTraffic, Values } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
+import { byServiceInTopic, type Service, serviceCell } from '../../findings/services.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
 import type { OverviewContext } from './context.ts';
 import type { Label } from './labels.ts';
@@ -50,14 +52,23 @@ export function lagChart(context: OverviewContext): Chart[] {
 
 export function topicTraffic(context: OverviewContext): TopicTraffic[] {
   const { traffic, axis } = context;
-  const ranked = (items: readonly Item[], labelOf: (item: Item) => Label) =>
-    context.ranked(grouped(items, (item) => labelOf(item).subject).map((own) => candidate(labelOf(own[0]), own)));
   const all = [...traffic.flows.filter(({ role }) => role !== 'follower'), ...traffic.lags];
   const candidates = byTopic(all).map((own) => candidate(context.topicLabel(own[0].topic), own));
   const topics = context.take(context.ranked(candidates), MAX_PAGE_ROWS, 'topic');
   const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
-  const clientLabel = (item: Item) =>
-    item.group === null ? context.label('client', (item as Flow).origin.client.id) : context.groupLabel(item.group);
+  const ranked = (items: readonly Item[]) => {
+    const inGroups = indexed(
+      items.filter(({ group }) => group !== null),
+      ({ group }) => group as Group,
+    );
+    const others = items.filter((item): item is Flow => item.group === null);
+    return context.ranked<Label & { weight: number; own: readonly Item[] }>([
+      ...Array.from(inGroups, ([group, own]) => candidate(context.groupLabel(group), own)),
+      ...byServiceInTopic(context.cluster, others, ({ origin }) => origin.client).map((each) =>
+        candidate(serviceLabel(context, each), each.items),
+      ),
+    ]);
+  };
   const seriesOf = ({ name, subject, own }: Label & { own: readonly Item[] }, role: Flow['role']) => ({
     name,
     subject,
@@ -70,12 +81,18 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
       ...seriesOf(topic, 'producer'),
       isUnnamed: topic.own[0].topic.isUnnamed,
       bytes: axis.sums(volumesOf(producers), 'bytes'),
-      producers: context.take(ranked(producers, clientLabel), lines, 'producer').map((each) => seriesOf(each, 'producer')),
+      producers: context.take(ranked(producers), lines, 'producer').map((each) => seriesOf(each, 'producer')),
       consumers: context
-        .take(ranked(consumers, clientLabel), lines, 'consumer')
+        .take(ranked(consumers), lines, 'consumer')
         .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(context, lagsIn(each.own)) })),
     };
   });
+}
+
+/** A service leads to the page of its largest client. */
+function serviceLabel(context: OverviewContext, service: Service<Flow>): Label {
+  const label = context.label('client', service.clients[0].id);
+  return service.clients.length > 1 ? { ...label, name: context.text(serviceCell(context.cluster, service)) } : label;
 }
 
 /** Topic names by topic id, for exchanges that contain only the id. */

@@ -1,7 +1,7 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter, type Span } from '../../../origin/instants.ts';
+import { elapsed, isAfter, type Span, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { isGone } from '../../entities/memberships.ts';
+import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/memberships.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { endOf, rejoinLoops } from '../../inference/groups/rejoins.ts';
@@ -11,6 +11,9 @@ import { groupFields, rebalanced } from './shared/group-findings.ts';
 
 /** A few members that start one by one cause fewer rebalances than this. */
 const MANY_REBALANCES = 6;
+const MIN_REPLACED = 2;
+/** With a cooperative assignor, one rebalance revokes partitions and a second assigns them (KIP-429). */
+const REBALANCES_PER_CHANGE = 2;
 
 export const groupStartedOver: Rule = {
   code: 'group-started-over',
@@ -24,16 +27,21 @@ export const groupStartedOver: Rule = {
   },
   *find(cluster) {
     for (const [membership, loops] of rejoinLoops(cluster)) {
-      const { group, members, rebalances } = membership;
-      if (rebalances === null || rebalances.count < MANY_REBALANCES || loops.length > 0) continue;
+      const { group, members } = membership;
+      const rebalances = loops.length > 0 ? null : effectiveRebalances(membership);
+      if (rebalances === null || rebalances.count < MANY_REBALANCES) continue;
       const clients = members.map(({ origin }) => origin.client);
       const changes = changesDuring(cluster, members, rebalances);
+      const replaced = replacementText(changes, rebalances);
+      const events = replaced ? [replaced] : changeTexts(changes);
       yield {
         title: rebalanced(group, rebalances),
         text: [
-          message`${rebalanced(group, rebalances)}${changes.length > 0 ? message`, while ${say.listed(changes)}` : ''}`,
+          message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.listed(events)}` : ''}`,
           message`its members in the capture were ${say.clients(clients)}`,
         ],
+        probableCause: replaced && plain('a rolling deployment or restart'),
+        routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
         about: { groups: [group], clients },
         ...rebalances,
         ...groupFields(membership),
@@ -42,13 +50,45 @@ export const groupStartedOver: Rule = {
   },
 };
 
-/** `3 members joined`, `1 left`, `1 dropped out`: only the changes that can have caused a rebalance in this span. */
-function changesDuring(cluster: Cluster, members: readonly Member[], { first, last }: Span): Message[] {
+/** The members that joined, and those that left or dropped out. */
+interface Changes {
+  readonly joined: readonly Member[];
+  readonly gone: readonly Member[];
+}
+
+/** Only the changes that can have caused a rebalance in this span. */
+function changesDuring(cluster: Cluster, members: readonly Member[], { first, last }: Span): Changes {
   const isInTime = (member: Member, at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > member.sessionTimeoutMillis);
-  const gone = members.filter((member) => isGone(cluster, member) && isInTime(member, endOf(member).first));
-  const left = gone.filter(({ end }) => end?.how === 'left').length;
-  const joined = members.filter(({ isNew, generation, origin }) => isNew && generation > 0 && !isAfter(origin.first, last)).length;
-  return Object.entries({ joined, left, 'dropped out': gone.length - left })
+  return {
+    joined: members.filter(({ isNew, generation, origin }) => isNew && generation > 0 && !isAfter(origin.first, last)),
+    gone: members.filter((member) => isGone(cluster, member) && isInTime(member, endOf(member).first)),
+  };
+}
+
+const hasLeft = ({ end }: Member) => end?.how === 'left';
+
+/** `3 members joined`, `1 left`, `1 dropped out` */
+function changeTexts({ joined, gone }: Changes): Message[] {
+  const left = gone.filter(hasLeft).length;
+  return Object.entries({ joined: joined.length, left, 'dropped out': gone.length - left })
     .filter(([, count]) => count > 0)
     .map(([what, count], index) => message`${index === 0 ? say.counted(count, 'member') : say.number(count)} ${plain(what)}`);
+}
+
+/**
+ * `3 new members replaced 3 old ones`, if the changes are those of a rolling deployment and account for the rebalances. The old members
+ * leave in an orderly way, and new processes take their places in turn and stay. The capture may begin or end between a join and a leave.
+ */
+function replacementText({ joined, gone }: Changes, rebalances: CountedSpan): Message | null {
+  const old = new Set(gone);
+  const added = joined.filter((member) => !old.has(member));
+  if (Math.min(gone.length, added.length) < MIN_REPLACED || Math.abs(gone.length - added.length) > 1 || !gone.every(hasLeft)) return null;
+  if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return null;
+  const [joins, leaves] = [spanOf(added.map(({ origin }) => origin.first)), spanOf(gone.map((member) => endOf(member).first))];
+  const isInTurn = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
+  const hasNewOneLeft = gone.some(({ isNew, origin }) => isNew && isAfter(origin.first, leaves.first));
+  // A consumer that polls too late leaves and joins again, on the connection that it already has.
+  const endpoints = new Set(gone.map((member) => endOf(member).endpoint));
+  if (!isInTurn || hasNewOneLeft || added.some(({ origin }) => endpoints.has(origin.endpoint))) return null;
+  return message`${say.number(added.length)} new members replaced ${say.number(gone.length)} old ones`;
 }

@@ -23,7 +23,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   const apis = say.listed(unique(origins, ({ apiKey }) => apiKey).map(say.api));
   const isOne = group.length === 1;
   const ids = unique(clients, ({ id }) => id);
-  const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(ids) : say.clients(clients);
+  const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
   const words = {
     /** `3 Produce requests of client "shop"` */
     requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,

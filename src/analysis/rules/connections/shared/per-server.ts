@@ -62,7 +62,7 @@ export function clientsAndHosts(all: readonly Client[], hosts: readonly string[]
   // The snapshot length may have truncated a client id, which is then null.
   const clients = all.filter(({ id }) => id !== null);
   if (unique(clients, ({ host }) => host).length < hosts.length) return say.hosts(hosts);
-  return message`${say.clientIds(unique(clients, ({ id }) => id))} on ${say.listed(hosts.map(say.host))}`;
+  return message`${say.clientIds(clients)} on ${say.listed(hosts.map(say.host))}`;
 }
 
 /** `client "a"`, `3 clients` */

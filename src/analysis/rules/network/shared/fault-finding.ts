@@ -56,10 +56,10 @@ function clientsDuring(cluster: Cluster, { clients, server }: Path, { first, mil
 function clientNames(clients: readonly Client[], hosts: readonly string[]): EndNames {
   const short = say.hostsInBrief(hosts);
   // The snapshot length may have truncated a client id, which is then null.
-  const ids = unique(clients, ({ id }) => id).filter((id) => id !== null);
-  if (ids.length === 0) return { short, full: say.hosts(hosts) };
+  const named = clients.filter(({ id }) => id !== null);
+  if (named.length === 0) return { short, full: say.hosts(hosts) };
   const where = clients.every(({ host }) => hosts.includes(host)) ? 'on' : 'via';
-  return { short, full: message`${say.clientIds(ids)} ${where} ${hosts.length === 1 ? say.listed(hosts.map(say.host)) : short}` };
+  return { short, full: message`${say.clientIds(named)} ${where} ${hosts.length === 1 ? say.listed(hosts.map(say.host)) : short}` };
 }
 
 function serverNames(cluster: Cluster, servers: readonly Server[]): EndNames {

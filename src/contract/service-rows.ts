@@ -1,0 +1,18 @@
+import type { FlowRow, TopicRow } from './traffic-rows.ts';
+
+// Rows that only tables for people get, in which clients are folded into services. They are not part of the output contract.
+
+/** A terminal shows this many producers of a topic, and as many consumers. */
+export const SHOWN_FLOWS = 5;
+
+/** The sum of the flows of one service's instances. The members that name a client are those of one instance. */
+export interface ServiceFlowRow extends FlowRow {
+  /** `clickstream-* (6 pods)` */
+  readonly service: string;
+  readonly instances: number;
+}
+
+export interface ServiceTopicRow extends TopicRow {
+  /** Its largest producers: `clickstream-* (6 pods) and telemetry on 3 hosts` */
+  readonly services: string;
+}
