@@ -27,7 +27,7 @@ const records = [batch(5, { offset: 120 })];
 
 test('the tables fit 80 columns, and show the refused records and the pause', async (t) => {
   const text = showTraffic(await traffic(INCIDENT), printer, cells);
-  t.regex(text, /invoices\n.*from billing .*[▁-█]_{4,}[▁-█].*\s+30 refused, MESSAGE_TOO_LARGE/);
+  t.regex(text, /invoices .*\n.*from billing .*[▁-█]_{4,}[▁-█].*\s+30 refused, MESSAGE_TOO_LARGE/);
   t.deepEqual(
     text.split('\n').filter((line) => line.length > 80),
     [],
@@ -118,7 +118,10 @@ test('a terminal shows the largest of 6,000 flows and the one that fails, and co
   }));
   const leftOut = {};
   const kept = [...candidateRows([...rows.slice(0, 1), ...flows], leftOut)];
-  t.regex(showTraffic(kept, printer, cells, leftOut), /app-4 .*\n.*app-5999 .*\s+INVALID_RECORD ×1\n +and 5,994 more/);
+  t.regex(
+    showTraffic(kept, printer, cells, leftOut),
+    /app-3 .*\n.*app-5999 .*\s+INVALID_RECORD ×1\n.*from at least 4,996 more producers .*\n +and 5,995 more/,
+  );
 });
 
 test('a long table comes in parts, with every row, and each topic in one part', async (t) => {

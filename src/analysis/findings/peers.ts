@@ -1,6 +1,7 @@
 import { indexed, type NonEmpty, unique } from '../../base/collections.ts';
 import { type Message, message, messageText, plain } from '../../contract/message.ts';
 import type { Software } from '../../contract/profile-row.ts';
+import { isGenericId, serviceKey } from '../../contract/service-name.ts';
 import { isAfter, type Span, spanOf } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
@@ -78,8 +79,12 @@ export function comparedWithPeer<Candidate>(
   const common = traits.map((trait) => onlyOne(distinct(failed.map(trait))));
   const spans = failed.flatMap(({ span }) => span ?? []);
   const failing = spans.length > 0 ? spanOf(spans) : undefined;
-  // Choose the most similar peer: whatever it has in common with the failed attempts can't be the reason for their failure.
+  // Choose the most similar peer: whatever it has in common with the failed attempts can't be the reason for their failure. Among
+  // equally similar ones, another instance of the same service comes first.
+  const services = new Set(failed.flatMap(({ client }) => (client === null || isGenericId(client.id) ? [] : serviceKey(client.id))));
+  const isOfService = ({ client }: Attempt) => Number(services.has(serviceKey(client?.id ?? null)));
   const { peer, when, differences } = peers
+    .sort((one, other) => isOfService(other) - isOfService(one))
     .map((each) => comparisonOf(each, common, timeOf(each.span, failing)))
     .reduce((best, other) => (other.distance < best.distance ? other : best));
   const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);

@@ -13,8 +13,9 @@ import { InputError } from './input-error.ts';
 import type { Run } from './run.ts';
 import { isUnreadable } from './run-answer.ts';
 
-/** The filter for a subject that the user named. An IP address stands for the clients on that host. */
+/** The filter for a subject that the user named. An IP address stands for the clients on that host, and `cart-*` for a service. */
 export function filterFor(kind: SubjectKind, name: string): FilterOptions {
+  if (kind === 'client' && /[*?]/.test(name)) return { clientId: name };
   return kind === 'client' && isIP(name) !== 0 ? { client: name } : subjectFilter(kind, name);
 }
 

@@ -100,8 +100,8 @@ function TopicRow({ row }: { readonly row: Row }) {
         <Clients clients={row.consumers} isConsumer />
       </td>
       <td class="number lag">
-        {row.consumers.map(({ subject, lag }) => (
-          <div key={subject}>{lag === null ? '–' : countText(lag)}</div>
+        {row.consumers.map(({ name, subject, lag }) => (
+          <div key={`${subject} ${name}`}>{lag === null ? '–' : countText(lag)}</div>
         ))}
       </td>
     </tr>
@@ -112,7 +112,7 @@ function Clients({ clients, isConsumer = false }: { readonly clients: Row['produ
   const { isFiltered } = usePage().report;
   if (clients.length === 0) return <span class="soft">{isFiltered ? 'none match' : 'none seen'}</span>;
   return clients.map((client) => (
-    <div key={client.subject} class="client">
+    <div key={`${client.subject} ${client.name}`} class="client">
       <Name {...client} />
       {isConsumer && client.subject.startsWith('client ') && <span class="soft">(no group seen)</span>}
       {client.rate !== null && <span class="soft">{amount(client.rate)}/s</span>}

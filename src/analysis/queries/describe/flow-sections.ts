@@ -9,7 +9,7 @@ import type { Flow, Partition } from '../../entities/topics.ts';
 import { codecsText, joinFlows } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { serviceCell } from '../../findings/services.ts';
+import { type Service, serviceCell } from '../../findings/services.ts';
 import { partialReadersOf } from '../../inference/consumers/partial-readers.ts';
 import { lossesIn } from '../losses.ts';
 import { factsOf } from '../profiles/client-facts.ts';
@@ -41,11 +41,17 @@ interface FlowSum extends Flow {
 function rowsOf({ cluster, isFull }: PageFacts, flows: readonly Flow[], { about }: FlowView): FlowSum[] {
   const alone = (flow: Flow): FlowSum => ({ ...flow, instances: [flow] });
   if (isFull || !(about === 'topic' || about === 'services')) return flows.map(alone);
+  // The title of a client's page has the id.
+  const nameOf = (service: Service<Flow>, { topic, group }: Flow) => {
+    if (about === 'topic') return serviceCell(cluster, service, topic.name, group?.id);
+    const hosts = unique(service.clients, ({ host }) => host);
+    return hosts.length > 1 ? say.counted(hosts.length, 'host') : say.host(service.clients[0].host);
+  };
   return [...indexed(flows, ({ topic }) => topic).values()].flatMap(
     (ofTopic) =>
       flowsByService(cluster, ofTopic, MAX_INSTANCE_ROWS)?.map((service) => {
         const sum = service.items.reduce(joinFlows);
-        return { ...sum, instances: service.items, service: serviceCell(cluster, service, sum.topic.name, sum.group?.id) };
+        return { ...sum, instances: service.items, service: nameOf(service, sum) };
       }) ?? ofTopic.map(alone),
   );
 }

@@ -49,13 +49,20 @@ export function serviceSection(facts: PageFacts, services: readonly Service<Clie
   };
   return table(
     facts,
-    'Services with this id',
+    'Services that share this id',
     services,
     [
       { heading: 'group', of: groupsOf },
       { heading: 'writes to', of: topicsOf('producer') },
       { heading: 'reads from', of: topicsOf('consumer') },
-      { heading: 'hosts', of: ({ clients }) => say.listed(clients.map(({ host }) => say.host(host))) },
+      {
+        heading: 'hosts',
+        of: ({ clients }) =>
+          say.listed(
+            clients.map(({ host }) => say.host(host)),
+            1,
+          ),
+      },
     ],
     {
       note: plain('told apart by the group of each host, or else by the topic that it writes to'),

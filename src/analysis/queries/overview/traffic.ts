@@ -1,6 +1,7 @@
 import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import { typed } from '../../../contract/message.ts';
 import type { Chart, TopicTraffic, Values } from '../../../contract/overview.ts';
+import { isGenericId } from '../../../contract/service-name.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
@@ -64,8 +65,8 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
     const others = items.filter((item): item is Flow => item.group === null);
     return context.ranked<Label & { weight: number; own: readonly Item[] }>([
       ...Array.from(inGroups, ([group, own]) => candidate(context.groupLabel(group), own)),
-      ...byServiceInTopic(context.cluster, others, ({ origin }) => origin.client).map((each) =>
-        candidate(serviceLabel(context, each), each.items),
+      ...byServiceInTopic(context.cluster, others, ({ origin }) => origin.client).map((each, _, all) =>
+        candidate(serviceLabel(context, each, all), each.items),
       ),
     ]);
   };
@@ -90,9 +91,11 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
 }
 
 /** A service leads to the page of its largest client. */
-function serviceLabel(context: OverviewContext, service: Service<Flow>): Label {
-  const label = context.label('client', service.clients[0].id);
-  return service.clients.length > 1 ? { ...label, name: context.text(serviceCell(context.cluster, service)) } : label;
+function serviceLabel(context: OverviewContext, service: Service<Flow>, all: readonly Service<Flow>[]): Label {
+  const { id } = service.clients[0];
+  const sharesId = isGenericId(id) && all.some((other) => other !== service && other.clients[0].id === id);
+  const label = context.label('client', id);
+  return service.clients.length > 1 || sharesId ? { ...label, name: context.text(serviceCell(context.cluster, service)) } : label;
 }
 
 /** Topic names by topic id, for exchanges that contain only the id. */

@@ -1,0 +1,132 @@
+import test from 'ava';
+import { Chalk } from 'chalk';
+import { byService } from '../../../src/analysis/findings/services.ts';
+import { TrafficQuery } from '../../../src/analysis/queries/traffic.ts';
+import { messageText } from '../../../src/contract/message.ts';
+import { Cells } from '../../../src/output/tables/cells.ts';
+import { showTraffic } from '../../../src/output/tables/flow-tables.ts';
+import { RowTimes } from '../../../src/output/tables/row-times.ts';
+import { TablePrinter } from '../../../src/output/tables/table.ts';
+import { createTheme } from '../../../src/output/theme.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { changed, connectionOnPort, heartbeat, join, leave, ofMember, range } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
+import { findingsIn, modelOf } from '../rules/scene.ts';
+import { batch, produce } from '../traffic-lab.ts';
+
+const writes = (topic: string, records = 2, errorCode = 0) => produce(1, { [`${topic}-0`]: { records: [batch(records)], errorCode } });
+const onHost = (host: number, clientId: string, ...script: ScriptedExchange[]): ScriptedConnection => ({
+  ...connectionOnPort(clientId, clientId.length, ...script),
+  client: `10.0.1.${host}:${40_000 + 100 * host + clientId.length}`,
+});
+const podId = (n: number) => `cart-st2wdfsjm-6r9q${'bcdfgh'[n]}`;
+const pods = (exchangeOf: (n: number) => ScriptedExchange = () => writes('orders')) =>
+  range(6).map((n) => onHost(n, podId(n), exchangeOf(n)));
+const inGroup = (groupId: string, memberId: string) => changed(heartbeat(2, memberId), { groupId });
+const saramas = [
+  ...range(3).map((n) => onHost(n, 'sarama', writes('parcels'), inGroup('shipping', `m${n}`))),
+  ...range(2).map((n) => onHost(10 + n, 'sarama', writes('texts'))),
+  onHost(20, 'sarama', writes('taxes')),
+  onHost(20, 'consumer-tax-1', writes('other')),
+];
+
+/** The lines of the table of flows on a terminal, each up to its number of records. */
+async function flowLines(capture: readonly ScriptedConnection[]): Promise<string[]> {
+  const theme = createTheme(new Chalk({ level: 0 }));
+  const times = new RowTimes('utc', { firstTime: timeAt(0), lastTime: timeAt(9) });
+  const cells = new Cells(theme, times, { captures: [], keyLogs: [], isRedacted: false });
+  const screen = showTraffic([...new TrafficQuery(await modelOf(capture)).screenRows()], new TablePrinter(200, theme), cells);
+  return Array.from(screen.matchAll(/^ +((?:orders |[├└]).*?) {2,}(\d+) /gm), ([, name = '', records]) => `${name.trim()}: ${records}`);
+}
+
+test('clients with a generic id are told apart by the group of their host, or by the topic that they write to', async (t) => {
+  const { cluster } = await modelOf(saramas);
+  const clients = [...cluster.clients.all()].filter(({ id }) => id === 'sarama');
+  t.deepEqual(
+    byService(cluster, clients, (client) => client)
+      .map(({ name }) => messageText(name))
+      .sort(),
+    ['"sarama" on 10.0.1.20 (group "tax")', '"sarama" on 2 hosts (writes to "texts")', '"sarama" on 3 hosts (group "shipping")'],
+  );
+});
+
+test('traffic adds up the pods of a service', async (t) => {
+  t.deepEqual(await flowLines(pods()), ['orders: 12', '└ from cart-* (6 pods): 12']);
+});
+
+test('traffic names the pod that fails, and the pod that writes nearly everything', async (t) => {
+  const failing = await flowLines(pods((n) => writes('orders', 2, n === 3 ? 10 : 0)));
+  t.deepEqual(failing, ['orders: 10', '├ from cart-* (5 pods): 10', `└ from ${podId(3)}: 0`]);
+  const busy = await flowLines(pods((n) => writes('orders', n === 3 ? 50 : 2)));
+  t.deepEqual(busy, ['orders: 60', `├ from ${podId(3)}: 50`, '└ from cart-* (5 pods): 10']);
+});
+
+test("traffic counts in place the producers that it leaves out, so that a topic's lines add up to its total", async (t) => {
+  const lines = await flowLines([...'abcdefg'].map((id, n) => onHost(n, id, writes('orders', 7 - n))));
+  t.deepEqual(lines, ['orders: 28', '├ from a: 7', '├ from b: 6', '├ from c: 5', '├ from d: 4', '└ from 3 more producers: 6']);
+});
+
+test('the name of a service selects its pods, and not those of a service with a longer name', async (t) => {
+  const path = scratchFile(t, 'a.pcap', captureOf(...pods(), onHost(9, 'cart-api-5d8f7c9b64-bbk97', writes('audit'))));
+  const [, pattern = ''] = /(\S+) \(6 pods\)/.exec((await runCli(['summary', '-f', 'table', path])).stdout) ?? [];
+  const { stdout } = await runCli(['traffic', '--rows', 'flow', '--client-id', pattern, path]);
+  t.deepEqual(stdout.match(/cart-[\w-]+/g)?.sort(), range(6).map(podId));
+  t.regex((await runCli(['describe', 'client', pattern, '-f', 'table', path])).stdout, /^Clients cart-st2wdfsjm-\* \(6 pods\)\n/);
+});
+
+test('rows for scripts keep exact ids', async (t) => {
+  const path = scratchFile(t, 'a.pcap', captureOf(...pods()));
+  for (const format of ['ndjson', 'csv']) {
+    const { stdout } = await runCli(['summary', '--rows', 'topic', '-f', format, path]);
+    t.regex(stdout, new RegExp(podId(0)));
+    t.notRegex(stdout, /\*|service/);
+  }
+});
+
+test("a topic's page has a row for each service, and with --full for each instance", async (t) => {
+  const page = ['describe', 'topic', 'orders', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(...pods()))];
+  t.regex((await runCli(page)).stdout, /cart-\* \(6 pods\) +all +12 +12 /);
+  t.regex((await runCli([...page, '--full'])).stdout, new RegExp(`${podId(5)}\\s+all +2 +2 `));
+});
+
+test('the page of a generic id lists the services that share it', async (t) => {
+  const { stdout } = await runCli(['describe', 'client', 'sarama', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(...saramas))]);
+  t.regex(stdout, /Services that share this id.*parcels +10\.0\.1\.0 and 2 more.*texts +10\.0\.1\.10 and 10\.0\.1\.11/s);
+});
+
+test('--redact shows services under pseudonyms', async (t) => {
+  const path = scratchFile(t, 'a.pcap', captureOf(...pods()));
+  for (const command of [['summary', '-f', 'table'], ['describe', '--topic', 'orders', '-f', 'table'], ['report']]) {
+    const { stdout } = await runCli([...command, '--redact', path]);
+    t.regex(stdout, /client-[\da-f]{12} \(6 pods\)/);
+    t.notRegex(stdout, /cart-|st2wdfsjm|10\.0\.1\./);
+  }
+});
+
+/** Three members leave and three join, in turn. `portOf` gives the connection of each new member. */
+function replacements(portOf: (n: number) => number, leaves = (n: number) => 10 * n + 9): ScriptedConnection[] {
+  const joins = (n: number) => [join(10 * n + 10, 2 * n + 2, `new${n}`), ofMember(`new${n}`, join(10 * n + 16, 2 * n + 3, `new${n}`))];
+  return range(3).flatMap((n) => {
+    const old = [heartbeat(1, `old${n}`), leave(leaves(n), `old${n}`)];
+    return portOf(n) === n
+      ? [connectionOnPort(`app-${n}`, n, old, joins(n))]
+      : [connectionOnPort(`app-${n}`, n, old), connectionOnPort(`app-${n}`, portOf(n), joins(n))];
+  });
+}
+
+test('only new processes that replace the old ones in turn are a rolling deployment', async (t) => {
+  const isDeployment = async (capture: ScriptedConnection[]) =>
+    (await findingsIn(capture)).filter(({ code }) => code === 'group-started-over').map(({ text }) => text.includes('rolling deployment'));
+  t.deepEqual(await isDeployment(replacements((n) => n + 10)), [true]);
+  t.deepEqual(await isDeployment(replacements((n) => n)), [false]);
+  t.deepEqual(
+    await isDeployment(
+      replacements(
+        (n) => n + 10,
+        () => 5,
+      ),
+    ),
+    [false],
+  );
+});
