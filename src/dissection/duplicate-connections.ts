@@ -23,10 +23,14 @@ export class DuplicateConnections {
 
   /** Whether the connection is a duplicate that the observer must not see, because it sees the original. */
   isSuppressed(connection: KafkaConnection): boolean {
+    const { observer } = this.#options;
+    return observer !== undefined && !observer.wantsDuplicates && this.isCopy(connection);
+  }
+
+  /** Whether the connection is a duplicate of one that the filter admits. */
+  isCopy(connection: KafkaConnection): boolean {
     const original = connection.duplicateOf;
-    const { observer, filter } = this.#options;
-    if (original === undefined || observer === undefined || observer.wantsDuplicates) return false;
-    return filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
+    return original !== undefined && (this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true);
   }
 
   /** A sink that passes traffic to the observer, without that of suppressed duplicates; null if there is no observer. */

@@ -135,7 +135,8 @@ export function resourcesWithoutResult(decoded: DecodedExchange): string[] {
   return [...askedKeys(decoded).keys()].filter((title) => !answered.has(title));
 }
 
-function titleOf({ type, name }: Resource): string {
+/** `topic orders` */
+export function titleOf({ type, name }: Resource): string {
   // An empty name stays empty, since it stands for all brokers.
   return resourceText(resourceTypeName(type), name && visibleText(name));
 }

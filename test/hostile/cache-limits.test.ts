@@ -27,7 +27,7 @@ test('decoded frames are forgotten before they exceed MAX_MEMO_BYTES', (t) => {
 });
 
 test('beyond MAX_REPEAT_BYTES a repeated exchange counts as new', (t) => {
-  const repeats = new PrintedExchanges(false, new MemoryLimit(MAX_REPEAT_BYTES));
+  const repeats = new PrintedExchanges({ showSecrets: false, listsAll: false }, new MemoryLimit(MAX_REPEAT_BYTES));
   const value = 'v'.repeat(30_000);
   // Equal values are stored once, so each topic has its own.
   const isRemembered = (index: number) => {

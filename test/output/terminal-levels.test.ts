@@ -4,7 +4,6 @@ import {
   captureOf,
   cutResponse,
   describe,
-  describeTogether,
   metadata,
   type ScriptedConnection,
   type ScriptedExchange,
@@ -12,7 +11,7 @@ import {
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
-// What the terminal view concludes from the levels, servers and clusters of responses, and how it lists many topics.
+// What the terminal view concludes from the levels, servers and clusters of responses.
 
 const [ON_TOPIC, ON_BROKER, FOR_BROKERS, STATIC, DEFAULT] = [1, 2, 3, 4, 5];
 const [FIRST, SECOND, THIRD] = ['10.0.0.1:9092', '10.0.0.2:9092', '10.0.0.3:9092'];
@@ -220,59 +219,4 @@ test.serial("--non-default keeps a later release's default, and --rows config ke
     lines.map((line) => JSON.parse(line).value),
     ['3600000', '168', '5'],
   );
-});
-
-const DEFAULTS = Array.from({ length: 20 }, (_, n) => set(`k${n}`, 'v', DEFAULT));
-/** Topic 1 overrides what the others inherit, and topic 2 overrides a default. */
-const topics = (count: number, inherited = '2') =>
-  Array.from({ length: count }, (_, n) =>
-    describe(0, `topic:t${n}`, [
-      ...DEFAULTS,
-      n === 1 ? set('x', '3') : set('x', inherited, STATIC),
-      set('y', '1', n === 2 ? ON_TOPIC : DEFAULT),
-    ]),
-  );
-const namesOf = (prefix: string, from: number, to: number) =>
-  Array.from({ length: to - from }, (_, n) => `${prefix}t${from + n}`).join(', ');
-
-test.serial('what many topics inherit is listed once, and each override and error stays', async (t) => {
-  const refused = describe(0, 'topic:secret', [], { errorCode: 29 });
-  t.deepEqual(rowsOf(await outputOf(t, inTurn(describeTogether(...topics(25), refused)))), [
-    'Inherited from the broker by 25 topics, unless listed below',
-    'x | 2 | static',
-    'and 21 defaults; -f configs lists them',
-    'topic t1: 22 configs',
-    'x | 3 | set on the topic',
-    'topic t2: 22 configs',
-    'y | 1 | set on the topic',
-    'topic secret: TOPIC_AUTHORIZATION_FAILED',
-    `23 topics with only the inherited values: t0, ${namesOf('', 3, 25)}`,
-  ]);
-});
-
-test.serial('a value that one of many topics inherits differently is listed for each', async (t) => {
-  const listed = rowsOf(await outputOf(t, inTurn(describeTogether(...topics(25).slice(0, -1), ...topics(25, '9').slice(-1)))));
-  t.deepEqual(listed.slice(-2), ['topic t24: 22 configs', 'x | 9 | static']);
-  t.is(listed.filter((row) => row === 'x | 2 | static').length, 23);
-});
-
-test.serial('topics that are asked for one by one refer to the first with their inherited values', async (t) => {
-  t.deepEqual(rowsOf(await outputOf(t, inTurn(...topics(25)))).slice(-3, -1), [
-    'topic t24: 22 configs',
-    '1 inherited value as in #1, 21 defaults; -f configs lists them',
-  ]);
-});
-
-test.serial('a change that many topics inherit has its rows once', async (t) => {
-  const listed = rowsOf(await outputOf(t, inTurn(describeTogether(...topics(25)), describeTogether(...topics(25, '1')))));
-  t.deepEqual(listed.slice(-5, -2), ['topic t0: 22 configs', 'x | 2 → 1 | static | (changed since #1)', '21 other configs unchanged']);
-  t.is(listed.slice(-2).join(' '), `the same in 23 more resources: ${namesOf('topic ', 2, 25)}`);
-});
-
-test.serial('the tree of a response with thousands of configs is printed only on request', async (t) => {
-  const connections = inTurn(describeTogether(...topics(100)));
-  const text = await outputOf(t, connections);
-  t.regex(text, /Tree omitted: it is very long/);
-  t.notRegex(text, /\+--/);
-  t.regex(await outputOf(t, connections, ['--depth', '4']), /\+--.*"t99"/);
 });

@@ -401,10 +401,10 @@ test.serial('beyond MAX_REPEAT_BYTES a note says so, exchanges are printed in fu
   // A character counts as two bytes.
   const count = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));
   const topics = Array.from({ length: count }, (_, index) => topic(index));
-  const text = await screenOf(t, [{ script: inTurn(...topics, topic(count - 1), topic(0)) }], ['--depth', '0']);
-  const lines = from(count + 1, text);
+  const text = await screenOf(t, [{ script: inTurn(...topics, topic(0), topic(count - 1), topic(0)) }], ['--depth', '0']);
+  const lines = from(count + 2, text);
   t.is(text.match(/The memory limit for comparing responses is reached/g)?.length, 1);
-  t.is(lines.at(-3), 'TREES');
+  t.deepEqual([lines[0], lines.at(-3)], [`topic t${count - 1}: 1 config`, 'Tree omitted: the same config keys as #1.']);
   t.regex(lines.at(-2) ?? '', /repeat of #1 /);
   t.is(lines.at(-1), 'A memory limit was reached, so there may be more changes than are marked.');
 });

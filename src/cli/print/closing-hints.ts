@@ -1,3 +1,4 @@
+import type { ShownWrites } from '../../output/exchanges/change-notes.ts';
 import { safeText } from '../../output/safe-text.ts';
 import { commandText } from '../../output/shell.ts';
 import { paint } from '../../output/theme.ts';
@@ -16,10 +17,14 @@ const MAX_NAMED_CAPTURES = 3;
 /** The requests that change configs, and that `timeline` shows. */
 const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
 
-/** Points to `timeline` if the capture has requests that write configs, since a response doesn't say who set a value. */
-export async function printTimelineHint(parsed: PrintArguments, run: Run): Promise<void> {
+/** Points to `timeline` for the writes that were not printed. If `shown` is `all`, these are the ones that no response confirms. */
+export async function printTimelineHint(shown: ShownWrites, parsed: PrintArguments, run: Run): Promise<void> {
   if (run.streams.terminal === null || ![...writeApis].some((api) => run.totals?.apis.has(api))) return;
-  await printHint('The capture has requests that write configs. To see who changed what:', ['timeline'], parsed, run);
+  const lead =
+    shown === 'all'
+      ? 'Writes that were refused or not confirmed are not shown above. To see them:'
+      : 'The capture has requests that write configs. To see who changed what:';
+  await printHint(lead, ['timeline'], parsed, run);
 }
 
 /**

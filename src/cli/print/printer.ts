@@ -1,6 +1,8 @@
 import { many } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
+import type { DecodedExchangeSink } from '../../dissection/interfaces.ts';
+import type { ShownWrites } from '../../output/exchanges/change-notes.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -18,6 +20,8 @@ export type PrintArguments = Parsed<typeof dissectOptions>;
 /** Prints into the run's writer. */
 export interface ExchangePrinter {
   exchange(exchange: DecodedExchange): void;
+  /** Present if the printer shows config writes between the exchanges. */
+  readonly configWrite?: DecodedExchangeSink['configWrite'];
   /** Present if the printer compares exchanges. Whether printing this one would show a changed config, a new error or the end of one. */
   readonly hasNews?: (exchange: DecodedExchange) => boolean;
   /** To be called after the last exchange. */
@@ -29,6 +33,8 @@ export interface ExchangePrinter {
 /** A printer of text for people. */
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
+  printWrite?(exchange: DecodedExchange, isForwarded: boolean): void;
+  readonly hasUnconfirmedWrites?: boolean;
   hasNews?(exchange: DecodedExchange): boolean;
   /** Prints any buffered output. */
   finish?(): void;
@@ -37,15 +43,23 @@ interface TextPrinter {
 const printers = { tree: treePrinter, line: linePrinter, configs: configsPrinter } as const;
 
 /** The printer that the options ask for. */
-export async function createPrinter(parsed: PrintArguments, run: Run): Promise<ExchangePrinter> {
+export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered = false): Promise<ExchangePrinter> {
   const format = chosenFormat(parsed, run.streams);
   if (format === 'csv' || parsed.rows !== undefined) return rowPrinter(format === 'csv' ? format : 'ndjson', parsed, run);
   if (format === 'ndjson') return ndjsonPrinter(parsed, run);
-  const printer = await printers[format](parsed, run);
+  const showsWrites = parsed.format === undefined && parsed.api === undefined;
+  const writes = showsWrites ? (isFiltered ? 'some' : 'all') : 'none';
+  const printer = await printers[format](parsed, run, writes);
   const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
   let firstNumber: number | null = null;
   return {
     ...(printer.hasNews && { hasNews: printer.hasNews.bind(printer) }),
+    ...(showsWrites && {
+      configWrite(exchange, isForwarded) {
+        printer.printWrite?.(exchange, isForwarded);
+        run.writer.recordEnded();
+      },
+    }),
     exchange(exchange) {
       firstNumber ??= exchange.number;
       printer.print(exchange);
@@ -55,7 +69,7 @@ export async function createPrinter(parsed: PrintArguments, run: Run): Promise<E
       printer.finish?.();
       if (firstNumber === null || !showsNumbers) return;
       const { printShowHint, printTimelineHint } = await import('./closing-hints.ts');
-      if (printer.hasNews) await printTimelineHint(parsed, run);
+      if (printer.hasNews && (writes !== 'all' || printer.hasUnconfirmedWrites)) await printTimelineHint(writes, parsed, run);
       await printShowHint(firstNumber, parsed, run);
     },
   };
@@ -140,14 +154,14 @@ export async function treeOptions(parsed: PrintArguments, streams: Streams): Pro
   };
 }
 
-async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run): Promise<TextPrinter> {
+async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run, writes: ShownWrites): Promise<TextPrinter> {
   const options = await treeOptions(parsed, streams);
   if (parsed.format === 'tree') {
     const { TreePrinter } = await import('../../output/tree/tree.ts');
     return new TreePrinter(writer.buffer, options);
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false });
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false, writes });
 }
 
 async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }: Run): Promise<TextPrinter> {
@@ -168,5 +182,5 @@ async function configsPrinter(parsed: PrintArguments, { writer, streams, inputs 
     return new ConfigsPrinter(writer.buffer, { ...options, times: timeStyle(parsed, 'configs') });
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true });
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true, writes: 'none' });
 }

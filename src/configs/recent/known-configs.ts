@@ -45,6 +45,15 @@ export interface ResourceResult {
   readonly seen: ResponseRef;
 }
 
+/** How one resource in a response compares with earlier responses. */
+export interface Compared {
+  readonly differences: ConfigDifference[];
+  /** What had nothing to be compared with: the value or source of a config that matches the filter, or only its synonyms. */
+  readonly unknown: 'values' | 'synonyms' | null;
+  /** Whether the same server has described the resource before. */
+  readonly isKnownAtServer: boolean;
+}
+
 /** Remembers the configs of each resource, and finds how a response differs from them. */
 export class KnownConfigs {
   /** By the resource's title: the latest values from any server of a cluster, and from each server. */
@@ -61,19 +70,22 @@ export class KnownConfigs {
 
   /**
    * Compares each config with the same server's last value and, if that is equal or unknown, with the last value from any server.
-   * A difference counts if the old or the new config matches the filter. `hasUnknown` says that some matching config, or its synonyms, had
-   * nothing to be compared with.
+   * A difference counts if the old or the new config matches the filter.
    */
-  compare(description: ResourceResult): { readonly differences: ConfigDifference[]; readonly hasUnknown: boolean } {
+  compare(description: ResourceResult): Compared {
     const { resource, seen } = description;
     const [own, latest] = [this.#byServer.get(ownKey(description)), this.#latest.get(clusterKey(description))];
     const differences: ConfigDifference[] = [];
-    let hasUnknown = false;
-    if (isKnownToEqual(own, description) && isKnownToEqual(latest, description)) return { differences, hasUnknown };
+    const isKnownAtServer = own !== undefined;
+    let unknown: Compared['unknown'] = null;
+    if (isKnownToEqual(own, description) && isKnownToEqual(latest, description)) return { differences, unknown, isKnownAtServer };
     for (const [key, after] of statesIn(description, own, latest)) {
       const ofServer = knownIn(own, key);
       const known = [ofServer, knownIn(latest, key)].filter((each) => each !== null);
-      if (after?.isChosen && !known.some(({ config }) => config === null || !hasMoreDetail(after, config))) hasUnknown = true;
+      if (after?.isChosen && known.every(({ config }) => config !== null && hasMoreDetail(after, config))) {
+        if (known.every(({ config }) => config !== null && hasMoreOfValue(after, config))) unknown = 'values';
+        else unknown ??= 'synonyms';
+      }
       const other = known.find(({ config }) => isDifferent(resource, config, after));
       if (other === undefined || !(other.config?.isChosen || after?.isChosen)) continue;
       const { config: before, first, last } = other;
@@ -87,7 +99,7 @@ export class KnownConfigs {
       // Later responses may have had no synonyms, so only the first one is known to have had these.
       for (const [old, now] of synonymDifferences(resource, before, after)) add(true, old, now, first);
     }
-    return { differences, hasUnknown };
+    return { differences, unknown, isKnownAtServer };
   }
 
   /** At the memory limit, a resource that can't be kept up to date is forgotten. */
@@ -189,8 +201,11 @@ function isDifferent(resource: Resource, before: ShownConfig | null, after: Show
 
 /** Whether a config has a value, a source or synonyms that an earlier report of it lacked. */
 function hasMoreDetail(config: ShownConfig, earlier: ShownConfig): boolean {
-  if (actualValue(earlier) === undefined && actualValue(config) !== undefined) return true;
-  return (config.source !== null && earlier.source === null) || (config.synonyms.length > 0 && earlier.synonyms.length === 0);
+  return hasMoreOfValue(config, earlier) || (config.synonyms.length > 0 && earlier.synonyms.length === 0);
+}
+
+function hasMoreOfValue(config: ShownValue, earlier: ShownValue): boolean {
+  return (actualValue(earlier) === undefined && actualValue(config) !== undefined) || (config.source !== null && earlier.source === null);
 }
 
 /** Whether the later request was sent before the earlier response arrived. A broker handles the requests of one connection in order. */

@@ -117,6 +117,12 @@ export function originText(config: ShownValue): string {
   return source === null ? '' : sourceText(sourceNameOf(config));
 }
 
+/** `retention.ms=3600000 (1 h)` */
+export function settingText(config: ShownValue, full: boolean): string {
+  const text = `${visibleText(config.key)}=${valueText(config, limitOf(full))}`;
+  return meaningOf(config.key, config.value) || config.checksum !== undefined ? nonBreaking(text) : text;
+}
+
 function valueText(config: ShownValue, most: number): string {
   const { key, isSensitive, masked } = config;
   const value = masked?.isCertain ? actualValue(config) : config.value;

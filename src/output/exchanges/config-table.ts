@@ -55,6 +55,12 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
   });
 }
 
+/** The columns that are left for a source beside the keys and values of these rows. */
+export function sourceRoom(rows: readonly ConfigRow[], indent: number, { width }: View): number {
+  const [key, value] = columnWidths(rows, Number.POSITIVE_INFINITY);
+  return (width ?? Number.POSITIVE_INFINITY) - indent - key - value - 2 * GAP;
+}
+
 /** As many cells as fit into the first line, and the others below it. */
 function rowLines(cells: readonly AlignedCell[], hanging: number, view: View): string[] {
   const [first, ...others] = cells.filter(({ text }) => text !== '');

@@ -1,22 +1,28 @@
 import type { ByteBuffer } from '../byte-buffer.ts';
 
+/** The kinds other than `text` have one line for each run of exchanges or writes. */
+type Kind = 'text' | 'repeats' | 'same-changes' | 'writes';
+
+/** The kinds after which lines of a kind follow without an empty line. */
+const continued: Readonly<Record<Kind, readonly Kind[]>> = {
+  text: [],
+  repeats: [],
+  'same-changes': ['text', 'same-changes'],
+  writes: ['writes'],
+};
+
 /** Appends paragraphs to `out`, separated by empty lines. */
 export class Paragraphs {
   readonly #out: ByteBuffer;
-  #isFirst = true;
+  #last: Kind | null = null;
 
   constructor(out: ByteBuffer) {
     this.#out = out;
   }
 
-  add(lines: readonly string[]): void {
+  add(lines: readonly string[], kind: Kind = 'text'): void {
     if (lines.length === 0) return;
-    this.begin();
-    this.extend(lines);
-  }
-
-  /** Adds lines to the last paragraph. */
-  extend(lines: readonly string[]): void {
+    this.begin(kind);
     for (const line of lines) {
       this.#out.spill();
       this.#out.utf8(`${line}\n`);
@@ -24,8 +30,8 @@ export class Paragraphs {
   }
 
   /** Starts a paragraph whose lines the caller appends to `out` directly. */
-  begin(): void {
-    if (!this.#isFirst) this.#out.utf8('\n');
-    this.#isFirst = false;
+  begin(kind: Kind = 'text'): void {
+    if (this.#last !== null && !continued[kind].includes(this.#last)) this.#out.utf8('\n');
+    this.#last = kind;
   }
 }

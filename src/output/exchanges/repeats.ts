@@ -4,6 +4,7 @@ import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import { KnownConfigs, type ResourceResult } from '../../configs/recent/known-configs.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { hostOf } from '../../contract/address.ts';
+import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
@@ -11,8 +12,9 @@ import { firstError } from '../../protocol/decode/first-error.ts';
 import { resourceEntries } from '../../protocol/decode/resources.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { askedKeys, isWhole, type ShownResource, shownResources } from '../shown-configs.ts';
-import { hasManyConfigs } from '../tree/folded-configs.ts';
+import { askedKeys, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
+import { configCount, hasManyConfigs } from '../tree/folded-configs.ts';
+import { MANY_RESOURCES } from './name-lists.ts';
 
 /** APIs that read or poll, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
 const READ_ONLY_APIS = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
@@ -29,21 +31,42 @@ export interface News {
   readonly differences: readonly ConfigDifference[];
   /** By the title of the resource: the errors that this client got last time, but not now. */
   readonly endedErrors: ReadonlyMap<string, ResourceError>;
+  /** The titles of the resources for which earlier responses had a value of each config. */
+  readonly known: ReadonlySet<string>;
 }
 
-export const NO_NEWS: News = { differences: [], endedErrors: new Map() };
+export const NO_NEWS: News = { differences: [], endedErrors: new Map(), known: new Set() };
+
+/** An exchange that says nothing new. */
+export interface Repeat {
+  readonly kind: 'repeat';
+  /** The first exchange with the same request and the same response. Null if only the values are the same, for other or reordered resources. */
+  readonly firstNumber: number | null;
+  readonly hasError: boolean;
+  /** Only other servers had given that response, or these values. */
+  readonly isNewServer: boolean;
+}
+
+/** How the resources of a response compare with earlier ones. */
+interface ResourceNews extends News {
+  /** Whether some config, or its synonyms, had nothing to be compared with. */
+  readonly hasUnknown: boolean;
+  /** Whether each resource is known or has an error. */
+  readonly areAllKnown: boolean;
+  readonly hasNewError: boolean;
+  readonly isNewAtServer: boolean;
+}
 
 /** How an exchange compares with earlier ones. `firstNumber` is the number of the first exchange that it resembles. */
 export type Comparison = News &
   (
     | { readonly kind: 'new' }
-    /** The same request and the same response as before. With `isNewServer`, only other servers had given that response. */
-    | { readonly kind: 'repeat'; readonly firstNumber: number; readonly hasError: boolean; readonly isNewServer: boolean }
-    /** A request seen before. The news and the errors fully describe what is new in the response. */
+    | Repeat
+    /** A request or values seen before. The news and the errors fully describe what is new in the response. */
     | { readonly kind: 'changed' }
     /** A request seen before, with a response that is new to this client or this server. */
     | { readonly kind: 'same-request'; readonly firstNumber: number }
-    /** An earlier response had the same long list of keys, as all topics of a cluster do. */
+    /** An earlier response had the same list of keys, as all topics of a cluster do. */
     | { readonly kind: 'same-keys'; readonly firstNumber: number }
   );
 
@@ -63,9 +86,12 @@ export class PrintedExchanges {
   readonly #configs: KnownConfigs;
   readonly #limit: MemoryLimit;
   readonly #showSecrets: boolean;
+  readonly #listsAll: boolean;
 
-  constructor(showSecrets: boolean, limit: MemoryLimit) {
+  /** With `listsAll`, a new request is never a repeat, even if all its values are known. */
+  constructor({ showSecrets, listsAll }: { readonly showSecrets: boolean; readonly listsAll: boolean }, limit: MemoryLimit) {
     this.#showSecrets = showSecrets;
+    this.#listsAll = listsAll;
     this.#limit = limit;
     this.#configs = new KnownConfigs(limit);
   }
@@ -84,7 +110,7 @@ export class PrintedExchanges {
   add(decoded: DecodedExchange): Comparison {
     const { exchange, request, response, number, status } = decoded;
     const { apiKey, apiVersion } = exchange;
-    const { hasUnknown, hasNewError, ...news } = this.#addResources(decoded);
+    const { hasUnknown, areAllKnown, hasNewError, isNewAtServer, ...news } = this.#addResources(decoded);
     if (status !== 'complete' || request === null || response === null) return { ...news, kind: 'new' };
 
     const requestKey = `${apiKey} ${apiVersion} ${bodyDigest(request)}`;
@@ -100,21 +126,27 @@ export class PrintedExchanges {
     const isRepeat = !isNews && !hasUnknown && (toClient?.digest === current.digest || isSharedSuccess);
     if (sameResponse !== null && isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
       return { ...news, kind: 'repeat', firstNumber: sameResponse, hasError: current.hasError, isNewServer };
-    if (sameRequest !== null && !hasUnknown && news.differences.length > 0) return { ...news, kind: 'changed' };
+    // A few values take no more room than saying that they are unchanged.
+    const hasMany = hasManyConfigs(response, decoded.leftOut?.response) || news.known.size >= MANY_RESOURCES;
+    const isDescribedAgain = hasMany && areAllKnown && !this.#listsAll && resourcesWithoutResult(decoded).length === 0;
+    if (((sameRequest !== null && !hasUnknown) || isDescribedAgain) && news.differences.length > 0) return { ...news, kind: 'changed' };
+    if (isDescribedAgain && !isNews && !exchangeTiming(decoded).throttleMs)
+      return { ...news, kind: 'repeat', firstNumber: null, hasError: current.hasError, isNewServer: isNewAtServer };
     // For DescribeConfigs the config table shows the new values. For other APIs only the tree does, so a new response needs its tree.
     if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameResponse !== null))
       return { ...news, kind: 'same-request', firstNumber: sameRequest };
-    const sameKeysAs = hasManyConfigs(response, decoded.leftOut?.response)
-      ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number)
-      : null;
+    const hasKeys = configCount(response) > 0;
+    const sameKeysAs = hasKeys ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number) : null;
     return sameKeysAs === null ? { ...news, kind: 'new' } : { ...news, kind: 'same-keys', firstNumber: sameKeysAs };
   }
 
-  #addResources(decoded: DecodedExchange): News & { readonly hasUnknown: boolean; readonly hasNewError: boolean } {
+  #addResources(decoded: DecodedExchange): ResourceNews {
     const differences: ConfigDifference[] = [];
     const endedErrors = new Map<string, ResourceError>();
     const parties = partiesOf(decoded);
-    let [hasUnknown, hasNewError] = [false, false];
+    const known = new Set<string>();
+    const withNewSynonyms: string[] = [];
+    let [hasUnknown, areAllKnown, hasNewError, isNewAtServer] = [false, true, false, false];
     for (const description of this.#descriptions(decoded)) {
       const { title, error } = description.resource;
       const lastError = this.#swapError(`${parties} ${title}`, description.resource, decoded.number);
@@ -124,11 +156,20 @@ export class PrintedExchanges {
       }
       if (lastError !== null) endedErrors.set(title, lastError);
       const compared = this.#configs.compare(description);
-      hasUnknown ||= compared.hasUnknown;
+      const { resource, keys } = description;
+      const isKnown =
+        compared.unknown !== 'values' && isWhole(resource) && resource.configCount !== 0 && (keys ?? []).every(resource.configNamed);
+      if (isKnown) known.add(title);
+      if (compared.unknown === 'synonyms') withNewSynonyms.push(title);
+      hasUnknown ||= compared.unknown !== null;
+      areAllKnown &&= isKnown;
+      isNewAtServer ||= !compared.isKnownAtServer;
       for (const difference of compared.differences) differences.push(difference);
       this.#configs.remember(description);
     }
-    return { differences, endedErrors, hasUnknown, hasNewError };
+    // The synonyms of many topics are not listed, so they are no reason to list these topics again.
+    if (known.size < MANY_RESOURCES) for (const title of withNewSynonyms) if (known.delete(title)) areAllKnown = false;
+    return { differences, endedErrors, known, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
   }
 
   *#descriptions(decoded: DecodedExchange): Generator<ResourceResult & { readonly resource: ShownResource }> {

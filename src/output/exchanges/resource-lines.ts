@@ -6,7 +6,7 @@ import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import type { ShownConfig } from '../../configs/recent/shown-config.ts';
 import { misplacedText } from '../../protocol/schema/config-keys.ts';
 import { type ConfigOrigin, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
-import { BROKER_LOGGER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
+import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 import { isWhole, type ShownResource } from '../shown-configs.ts';
 import { configRow, differenceRow, isOverride, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
@@ -14,9 +14,9 @@ import type { ResourceError } from './repeats.ts';
 import { INDENT, STEP, textLines, type View } from './view.ts';
 
 /** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
-const FEW_CONFIGS = 10;
-const BROKER_DEFAULT_NOTE = `"The broker's default" is not Kafka's built-in default. Check its server.properties.`;
-const VERSION_0_NOTE = 'DescribeConfigs v0 does not say where a value was set.';
+export const FEW_CONFIGS = 10;
+export const BROKER_DEFAULT_NOTE = `"The broker's default" is not Kafka's built-in default. Check its server.properties.`;
+export const VERSION_0_NOTE = 'DescribeConfigs v0 does not say where a value was set.';
 
 /**
  * Which configs of a resource are listed, besides those that differ from an earlier response:
@@ -34,22 +34,12 @@ export interface ResourceFacts {
   readonly endedError: ResourceError | null;
   /** What to say of configs that decoding didn't reach. */
   readonly absence: string;
-  /** Replaces the resource's title and its number of configs. */
-  readonly heading?: string;
-  /** Whether a config is left out, because it is listed above for all topics. */
-  readonly isListedAbove?: (config: ShownConfig) => boolean;
+  /** Whether earlier responses had a value for each of its configs. */
+  readonly isKnown: boolean;
 }
 
-/** Given the values that a topic inherits, returns the exchange to refer to instead of listing them; null to list them. */
-type ListedBefore = (inherited: readonly ShownConfig[]) => number | null;
-
-/** Whether a topic's config is known to come from the broker. */
-export function isInherited({ source, origin }: ShownConfig): boolean {
-  return source !== DYNAMIC_TOPIC_CONFIG && origin !== 'unknown';
-}
-
-export function resourceLines(facts: ResourceFacts, listing: Listing, view: View, listedBefore?: ListedBefore): string[] {
-  const { resource, keys, differences, endedError, absence, isListedAbove } = facts;
+export function resourceLines(facts: ResourceFacts, listing: Listing, view: View): string[] {
+  const { resource, keys, differences, endedError, absence } = facts;
   const { theme, full } = view;
   if (resource.error !== null) return errorLines(resource, view);
   const hasNews = differences.length > 0 || endedError !== null;
@@ -59,12 +49,10 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: View
   const isFiltered = configs.length < resource.configs.length;
   if (!hasNews && isFiltered && configs.length === 0 && isWhole(resource)) return [];
 
-  const others = configs.filter((config) => !differing.has(config.key) && !isListedAbove?.(config));
+  const others = configs.filter((config) => !differing.has(config.key));
   const areChosen = keys !== null || isFiltered;
   const isListed = listingPredicate(others, resource, listing, areChosen);
-  const inherited = resource.type === TOPIC && listing === 'overrides' && !areChosen ? others.filter(isListed).filter(isInherited) : [];
-  const listedIn = inherited.length > 0 ? (listedBefore?.(inherited) ?? null) : null;
-  const listed = others.filter((config) => isListed(config) && (listedIn === null || !isInherited(config)));
+  const listed = others.filter(isListed);
   const rows = [
     ...sorted([...differing.values()], ([{ key }]) => key).flatMap((ofKey) => differenceRows(ofKey, resource, full)),
     ...sorted(listed, ({ key }) => key).flatMap((config) => [
@@ -72,12 +60,11 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: View
       ...synonymRows(config, listing === 'all', full),
     ]),
   ];
-  const asBefore = listedIn !== null && `${many(inherited.length, 'inherited value')} as in #${listedIn}`;
   const unlisted = others.filter((config) => !isListed(config));
   const note = (text: string | false | null, style = theme.about) => (text ? textLines(text, style, view, INDENT + STEP) : []);
   const notes = [
     note(unlisted.length > 0 && listing === 'differences' && `${many(unlisted.length, 'other config')} unchanged`),
-    note(listing !== 'differences' && unlistedText(asBefore, unlisted, rows, isWhole(resource))),
+    note(listing !== 'differences' && unlistedText(unlisted, rows, isWhole(resource))),
     note(!isWhole(resource) && missingText(resource, absence), theme.bad),
     note(
       isWhole(resource) && listing !== 'differences' && absentKeysText(keys?.filter((key) => !differing.has(key)) ?? [], resource),
@@ -93,7 +80,7 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: View
   ];
   const count = countSuffix(resource, configs, keys === null) + (listing === 'all' ? legendSuffix(configs) : '');
   return [
-    ...textLines(facts.heading ?? resource.title + count, theme.type, view, INDENT),
+    ...textLines(resource.title + count, theme.type, view, INDENT),
     ...configTableLines(rows, INDENT + STEP, listing === 'all', view),
     ...notes.flat(),
   ];
@@ -145,17 +132,16 @@ function legendSuffix(configs: readonly ShownConfig[]): string {
   return overrides.length === 0 ? '' : `; ${OVERRIDE_MARK} marks ${counts.join(' and ')} ${plural(overrides.length, 'override')}`;
 }
 
-function unlistedText(asBefore: string | false, unlisted: readonly ShownConfig[], listed: readonly ConfigRow[], isWhole: boolean): string {
-  if (!asBefore && unlisted.length === 0) return '';
+function unlistedText(unlisted: readonly ShownConfig[], listed: readonly ConfigRow[], isWhole: boolean): string {
+  if (unlisted.length === 0) return '';
   const count = (origin: ConfigOrigin) => unlisted.filter((config) => config.origin === origin).length;
   const [statics, loggers, defaults] = [count('static'), count('logger'), count('default')];
   const counts = [
-    asBefore,
     statics > 0 && many(statics, 'static broker config'),
     loggers > 0 && `${many(loggers, 'logger')} at the level of ${loggers === 1 ? 'its' : 'their'} parent`,
     defaults > 0 && many(defaults, 'default'),
   ];
-  const lead = listed.length > 0 ? 'and ' : isWhole && !asBefore && defaults === unlisted.length ? 'no overrides, ' : '';
+  const lead = listed.length > 0 ? 'and ' : isWhole && defaults === unlisted.length ? 'no overrides, ' : '';
   return `${lead}${counts.filter(Boolean).join(', ')}; -f configs lists them`;
 }
 

@@ -1,7 +1,6 @@
-import { grouped, indexed } from '../../base/collections.ts';
-import { nonBreaking } from '../../base/text/no-break.ts';
+import { indexed, interned } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
-import type { ConfigDifference } from '../../configs/recent/differences.ts';
+import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import { absenceText } from '../../contract/reasons.ts';
 import { Describer } from '../../phrases/describer.ts';
 import { phraseText } from '../../phrases/description.ts';
@@ -9,58 +8,85 @@ import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { askedKeys, resourcesWithoutResult, shownResources } from '../shown-configs.ts';
-import { type ListedInherited, MANY_TOPICS, manyTopicsLines } from './many-topics.ts';
+import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
 import { type Listing, type ResourceFacts, resourceLines } from './resource-lines.ts';
+import { isPlainTopic, TopicTable } from './topic-table.ts';
 import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
 
 const NO_SCHEMA = 'not decoded: no schema for this version';
 
 /** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */
-export function resultLines(decoded: DecodedExchange, listing: Listing, news: News, view: View, listed?: ListedInherited): string[] {
-  const { exchange, response, otherResources, number } = decoded;
+export function resultLines(decoded: DecodedExchange, listing: Listing, news: News, view: View): string[] {
+  const { exchange, response, otherResources } = decoded;
   if (exchange.apiKey !== DESCRIBE_CONFIGS || exchange.response === null || response === null) return descriptionLines(decoded, view);
-  const asked = askedKeys(decoded);
-  const differencesOf = indexed(news.differences, ({ resource }) => resource);
-  const absence = response.error === null ? 'not in the response' : absenceText(exchange.response);
-  // Each pass reads the configs anew, so that those of a large response are never all in memory.
-  function* resources(): Generator<ResourceFacts> {
-    for (const resource of shownResources(decoded, view.showSecrets)) {
-      const { title } = resource;
-      const [differences, endedError] = [differencesOf.get(title) ?? [], news.endedErrors.get(title) ?? null];
-      yield { resource, keys: asked.get(title) ?? null, differences, endedError, absence };
-    }
-  }
-  const inFull = () =>
-    Array.from(resources(), (facts) => resourceLines(facts, listing, view, (configs) => listed?.add(configs, number) ?? null)).flat();
-  const lines =
-    listing === 'differences'
-      ? changedLines(
-          resources(),
-          [...differencesOf].filter(([title]) => !news.endedErrors.has(title)),
-          view,
-        )
-      : (listing === 'overrides' && asked.size >= MANY_TOPICS && manyTopicsLines(resources, view)) || inFull();
-  for (const title of resourcesWithoutResult(decoded)) lines.push(...textLines(`${title}: ${absence}`, view.theme.bad, view, INDENT));
+  const resources = resourceFacts(decoded, news, view.showSecrets);
+  const isGrouped = listing !== 'all' && askedKeys(decoded).size >= MANY_RESOURCES;
+  const lines = isGrouped ? groupedLines(resources, listing, view) : Array.from(resources, (facts) => linesOf(facts, listing, view)).flat();
+  const missing = resourcesWithoutResult(decoded);
+  for (const titles of isGrouped && missing.length > 0 ? [namesText(missing, view)] : missing)
+    for (const line of textLines(`${titles}: ${absenceOf(decoded)}`, view.theme.bad, view, INDENT)) lines.push(line);
   const others = otherResources?.response?.size ?? 0;
   if (others > 0 && listing !== 'differences')
     lines.push(...textLines(`The filter leaves out ${many(others, 'other resource')}.`, view.theme.about, view, INDENT));
   return lines.length > 0 ? lines : descriptionLines(decoded, view);
 }
 
-/** A change on the broker shows in every topic that inherits it. Of many resources with the same differences, only the first has rows. */
-function changedLines(resources: Iterable<ResourceFacts>, changed: readonly [string, ConfigDifference[]][], view: View): string[] {
-  const groups = grouped(changed, ([, differences]) => differences.map(({ kind, key, before, after }) => [kind, key, before, after]));
-  const large = groups.filter(({ length }) => length >= MANY_TOPICS).map((same) => same.map(([title]) => title));
-  const groupOf = new Map(large.flatMap((titles) => titles.map((title) => [title, titles])));
-  return Array.from(resources, (facts) => {
-    const titles = groupOf.get(facts.resource.title);
-    if (titles !== undefined && titles[0] !== facts.resource.title) return [];
-    const lines = resourceLines(facts, facts.endedError ? 'overrides' : 'differences', view);
-    if (titles === undefined) return lines;
-    const text = `the same in ${many(titles.length - 1, 'more resource')}: ${titles.slice(1).map(nonBreaking).join(', ')}`;
-    return [...lines, ...textLines(text, view.theme.code, view, INDENT + STEP, INDENT + STEP)];
-  }).flat();
+/** The resources of a DescribeConfigs response. They are read one by one, so that the configs of a large one are never all in memory. */
+export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets: boolean): Generator<ResourceFacts> {
+  const asked = askedKeys(decoded);
+  const differencesOf = indexed(news.differences, ({ resource }) => resource);
+  const absence = absenceOf(decoded);
+  for (const resource of shownResources(decoded, showSecrets)) {
+    const { title } = resource;
+    const [differences, endedError] = [differencesOf.get(title) ?? [], news.endedErrors.get(title) ?? null];
+    yield { resource, keys: asked.get(title) ?? null, differences, endedError, absence, isKnown: news.known.has(title) };
+  }
+}
+
+/** Whether an exchange has nothing to report but the values of topics. */
+export function hasOnlyPlainTopics(decoded: DecodedExchange, news: News): boolean {
+  const { exchange, status, cluster } = decoded;
+  if (exchange.apiKey !== DESCRIBE_CONFIGS || status !== 'complete' || cluster?.isFirstAtAddress === false) return false;
+  if (exchangeTiming(decoded).throttleMs || resourcesWithoutResult(decoded).length > 0) return false;
+  for (const facts of resourceFacts(decoded, news, false)) if (!isPlainTopic(facts)) return false;
+  return true;
+}
+
+function absenceOf({ exchange, response }: DecodedExchange): string {
+  return response?.error && exchange.response ? absenceText(exchange.response) : 'not in the response';
+}
+
+/** After the end of an error, a resource's values are listed even if they haven't changed. */
+function linesOf(facts: ResourceFacts, listing: Listing, view: View): string[] {
+  return resourceLines(facts, listing === 'differences' && facts.endedError ? 'overrides' : listing, view);
+}
+
+/** First the resources with something to report, of which equal ones have their rows once. Then the table of all other topics. */
+function groupedLines(resources: Iterable<ResourceFacts>, listing: Listing, view: View): string[] {
+  const table = new TopicTable(view);
+  const groups = new Map<string, { readonly lines: string[]; readonly titles: string[] }>();
+  for (const facts of resources) {
+    if (isPlainTopic(facts)) {
+      table.add(facts);
+      continue;
+    }
+    const hasOnlyChanges = facts.isKnown && facts.differences.length > 0;
+    const lines = linesOf(facts, hasOnlyChanges ? 'differences' : listing, view);
+    if (lines.length > 0) interned(groups, likenessOf(facts, lines), () => ({ lines, titles: [] })).titles.push(facts.resource.title);
+  }
+  const reported = [...groups.values()].flatMap(({ lines, titles: [, ...others] }) => {
+    const text = `the same in ${many(others.length, 'more resource')}: ${namesText(others, view)}`;
+    return others.length === 0 ? lines : [...lines, ...textLines(text, view.theme.code, view, INDENT + STEP, INDENT + STEP)];
+  });
+  return [...reported, ...table.lines()];
+}
+
+/** Equal for resources whose lines differ only in their name, and in the earlier exchanges that they refer to. */
+function likenessOf({ resource: { name, error, errorMessage }, differences }: ResourceFacts, lines: readonly string[]): string {
+  if (error !== null) return JSON.stringify([error, errorMessage?.replaceAll(name, '')]);
+  const rows = lines.slice(1).map((line) => line.replace(/(?<=(since|from|in) )#\d+/g, ''));
+  return JSON.stringify([rows, differences.map(({ before, after }) => [before, after])]);
 }
 
 function descriptionLines(decoded: DecodedExchange, view: View): string[] {

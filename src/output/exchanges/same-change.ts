@@ -3,6 +3,7 @@ import { visibleText } from '../../base/text/config-values.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
@@ -28,14 +29,32 @@ export function changeOf({ number, exchange, response, cluster }: DecodedExchang
   return { number, resource, server: exchange.connection.server, keys: unique(differences, ({ key }) => visibleText(key)), signature };
 }
 
-/** `#170  topic clicks: max.message.bytes changed as in #169` */
-export function sameChangeLines({ number, resource, server, keys }: Change, original: Change, view: View): string[] {
-  const where = server === original.server ? '' : ` at ${server}`;
-  return textLines(
-    `#${number}  ${resource}${where}: ${keys.join(', ')} changed as in #${original.number}`,
-    view.theme.code,
-    view,
-    0,
-    INDENT,
-  );
+/** Consecutive exchanges that show the change of an earlier one. Each has a line, unless they are many. */
+export class SameChangeRun {
+  readonly #original: Change;
+  readonly #view: View;
+  readonly #first: Change[] = [];
+  #count = 0;
+  #lastNumber = 0;
+
+  constructor(original: Change, view: View) {
+    this.#original = original;
+    this.#view = view;
+  }
+
+  add(change: Change): void {
+    if (this.#count++ < MANY_RESOURCES) this.#first.push(change);
+    this.#lastNumber = change.number;
+  }
+
+  /** `#170  topic clicks: max.message.bytes changed as in #169` */
+  lines(): string[] {
+    const view = this.#view;
+    const { number: original, server: firstServer, keys } = this.#original;
+    const subjectOf = ({ resource, server }: Change) => (server === firstServer ? resource : `${resource} at ${server}`);
+    const line = (numbers: string, subject: string) =>
+      textLines(`${numbers}  ${subject}: ${keys.join(', ')} changed as in #${original}`, view.theme.code, view, 0, INDENT);
+    if (this.#count <= MANY_RESOURCES) return this.#first.flatMap((change) => line(`#${change.number}`, subjectOf(change)));
+    return line(`#${this.#first[0]?.number} to #${this.#lastNumber}`, namesText(this.#first.map(subjectOf), view, this.#count));
+  }
 }

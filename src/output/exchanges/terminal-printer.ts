@@ -1,23 +1,28 @@
+import { interned } from '../../base/collections.ts';
 import { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { MAX_REPEAT_BYTES } from '../../limits.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
-import { configCount, hasManyConfigs } from '../tree/folded-configs.ts';
+import { hasManyConfigs } from '../tree/folded-configs.ts';
 import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
+import { type AcceptedWrite, acceptedWrites } from './accepted-writes.ts';
+import { changeNotes, type ShownWrites } from './change-notes.ts';
 import { headingLines } from './heading.ts';
-import { ListedInherited } from './many-topics.ts';
+import { MANY_RESOURCES } from './name-lists.ts';
 import { Paragraphs } from './paragraphs.ts';
 import { RepeatRun } from './repeat-run.ts';
-import { type Comparison, PrintedExchanges } from './repeats.ts';
-import { resultLines } from './result-lines.ts';
-import { type Change, changeOf, sameChangeLines } from './same-change.ts';
+import { type Comparison, PrintedExchanges, type Repeat } from './repeats.ts';
+import { hasOnlyPlainTopics, resourceFacts, resultLines } from './result-lines.ts';
+import { type Change, changeOf, SameChangeRun } from './same-change.ts';
 import { SeenChanges } from './seen-changes.ts';
+import { SeenWrites } from './seen-writes.ts';
+import { beyondFirstResource, hasLongTree } from './short-trees.ts';
+import { TopicRun } from './topic-run.ts';
 import { INDENT, textLines } from './view.ts';
+import { WriteRun, writerOf } from './write-run.ts';
 
-/** More than a few brokers or fifty topics have. The tree of such a response would bury the exchanges after it. */
-const MAX_TREE_CONFIGS = 2000;
 const FOLDED_CONFIGS_NOTE = 'Each config is one line of the tree below; -f tree shows all its fields.';
-const READER_NOTE = 'This request did not make the change. To see who did, run kafka-dissect timeline.';
+const SHORT_TREE_NOTE = 'The tree below is shortened; -f tree prints all resources, configs and fields.';
 const OTHER_CLUSTER_NOTE = 'Earlier in the capture, this address led to another cluster.';
 const LIVE_REPEATS_NOTE = 'Further repeats are counted until something changes.';
 const LIMIT_NOTE =
@@ -25,15 +30,16 @@ const LIMIT_NOTE =
 const INCOMPLETE_NOTE = 'A memory limit was reached, so there may be more changes than are marked.';
 
 export interface TerminalOptions extends TreeOptions {
-  /** The first repeat of a run is printed at once, since the run may not end for hours. */
+  /** Only repeats are held back to be merged, and not the first of a run, since the run may not end for hours. */
   readonly isLive: boolean;
-  /** `-f configs`: all configs with their synonyms, and no trees. */
   readonly listsAll: boolean;
+  readonly writes: ShownWrites;
 }
 
 /**
  * The output on a terminal: for each exchange a heading, its result, and the trees of its request and response. Trees are omitted if they
- * would add little, and a run of repeats is one line. The changes are listed again at the end. With `hex`, every exchange is printed in full.
+ * would add little, and runs of similar exchanges are merged. Each config write is a line between them, and the changes are listed again at
+ * the end. With `hex`, every exchange is printed in full.
  */
 export class TerminalPrinter {
   readonly #paragraphs: Paragraphs;
@@ -41,13 +47,19 @@ export class TerminalPrinter {
   readonly #limit = new MemoryLimit(MAX_REPEAT_BYTES);
   readonly #repeats: PrintedExchanges;
   readonly #changes = new SeenChanges(this.#limit);
-  readonly #inherited = new ListedInherited(this.#limit);
+  readonly #writes = new SeenWrites(this.#limit);
   /** Field descriptions are printed only in the first trees of each API version. */
   readonly #trees: { readonly first: TreePrinter; readonly later: TreePrinter };
   readonly #describedApis = new Set<string>();
+  /** The APIs of which a response's tree was printed. */
+  readonly #apisWithTree = new Set<number>();
   #hasNotedFolding = false;
   #hasNotedLimit = false;
-  #run: RepeatRun | null = null;
+  #hasUnconfirmedWrites = false;
+  /** What is held back, because the next exchange or write may be merged with it. */
+  #run: RepeatRun | TopicRun | SameChangeRun | WriteRun | null = null;
+  /** By client. They don't end a run of repeats, since a tool that enforces values also polls them. Null before the first of them. */
+  #repeatedWrites: Map<string, WriteRun> | null = null;
   /** The change in the last exchange that was printed with a heading. */
   #lastChange: Change | null = null;
 
@@ -55,8 +67,13 @@ export class TerminalPrinter {
     const treeOptions = { ...options, foldsConfigs: !options.hex, truncatesAbout: false };
     this.#paragraphs = new Paragraphs(out);
     this.#view = options;
-    this.#repeats = new PrintedExchanges(options.showSecrets, this.#limit);
+    this.#repeats = new PrintedExchanges(options, this.#limit);
     this.#trees = { first: new TreePrinter(out, treeOptions), later: new TreePrinter(out, { ...treeOptions, about: false }) };
+  }
+
+  /** Whether a write has no line, because it was refused or its result is unknown. */
+  get hasUnconfirmedWrites(): boolean {
+    return this.#hasUnconfirmedWrites;
   }
 
   /** Whether printing the exchange would show a changed config, a new error or the end of one. */
@@ -67,6 +84,7 @@ export class TerminalPrinter {
   print(decoded: DecodedExchange): void {
     const comparison = this.#repeats.add(decoded);
     this.#changes.add(comparison.differences, decoded);
+    for (const difference of comparison.differences) if (difference.kind === 'change') this.#writes.changed(difference);
     this.#print(decoded, this.#view.hex ? { ...comparison, kind: 'new' } : comparison);
     if (!this.#limit.isReached || this.#hasNotedLimit) return;
     this.#hasNotedLimit = true;
@@ -74,21 +92,16 @@ export class TerminalPrinter {
     this.#paragraphs.add(textLines(LIMIT_NOTE, this.#view.theme.code, this.#view, 0, 0));
   }
 
-  #print(decoded: DecodedExchange, comparison: Comparison): void {
-    if (comparison.kind === 'repeat') {
-      this.#addRepeat(decoded, comparison);
-      return;
+  /** Prints what a request wrote, if it was accepted. A forwarded request must have the original client's id and address. */
+  printWrite(decoded: DecodedExchange, isForwarded: boolean): void {
+    const { writes, hasUnconfirmed } = acceptedWrites(decoded, this.#view.showSecrets);
+    this.#hasUnconfirmedWrites ||= hasUnconfirmed;
+    for (const write of writes) {
+      const kind = this.#writes.add(write, decoded, isForwarded);
+      if (kind === 'new') this.#addWrite(decoded, write);
+      else if (kind === 'repeat') this.#addRepeatedWrite(decoded, write);
     }
-    const followsRun = this.#run !== null;
-    this.#endRun();
-    const change = comparison.kind === 'changed' ? changeOf(decoded, comparison) : null;
-    if (change !== null && change.signature === this.#lastChange?.signature) {
-      if (followsRun) this.#paragraphs.begin();
-      this.#paragraphs.extend(sameChangeLines(change, this.#lastChange, this.#view));
-      return;
-    }
-    this.#lastChange = change;
-    this.#printExchange(decoded, comparison);
+    if (this.#view.isLive && this.#run instanceof WriteRun) this.#endRun();
   }
 
   /** To be called after the last exchange. */
@@ -98,54 +111,121 @@ export class TerminalPrinter {
     if (this.#limit.isReached) this.#paragraphs.add(textLines(INCOMPLETE_NOTE, this.#view.theme.code, this.#view, 0, 0));
   }
 
+  #print(decoded: DecodedExchange, comparison: Comparison): void {
+    if (comparison.kind === 'repeat') {
+      this.#addRepeat(decoded, comparison);
+      return;
+    }
+    const change = comparison.kind === 'changed' ? changeOf(decoded, comparison) : null;
+    if (change !== null && change.signature === this.#lastChange?.signature) {
+      this.#addSameChange(change, this.#lastChange);
+      return;
+    }
+    this.#lastChange = change;
+    const tree = this.#treeOf(decoded, comparison);
+    const lines = () => this.#exchangeLines(decoded, comparison, tree === 'too-long');
+    if (tree === 'whole' || tree === 'short' || this.#mergesOnlyRepeats || !hasOnlyPlainTopics(decoded, comparison)) {
+      this.#endRun();
+      this.#paragraphs.add(lines());
+      if (tree === 'whole' || tree === 'short') this.#printTrees(decoded, tree === 'short');
+      return;
+    }
+    const run = this.#run instanceof TopicRun && this.#run.accepts(decoded) ? this.#run : this.#begin(new TopicRun(decoded, this.#view));
+    run.add(decoded, resourceFacts(decoded, comparison, this.#view.showSecrets), lines);
+  }
+
+  get #mergesOnlyRepeats(): boolean {
+    return this.#view.isLive || this.#view.listsAll;
+  }
+
+  #addRepeat(decoded: DecodedExchange, repeat: Repeat): void {
+    const newServer = repeat.isNewServer ? decoded.exchange.connection.server : null;
+    const isSameRun = (run: unknown): run is RepeatRun => run instanceof RepeatRun && run.newServer === newServer;
+    const run = isSameRun(this.#run) ? this.#run : this.#begin(new RepeatRun(newServer, this.#view));
+    run.add(decoded, repeat);
+    if (this.#view.isLive && run.count === 1) this.#paragraphs.add([...run.lines(), ...this.#note(LIVE_REPEATS_NOTE)], 'repeats');
+  }
+
+  #addSameChange(change: Change, original: Change): void {
+    const run = this.#run instanceof SameChangeRun ? this.#run : this.#begin(new SameChangeRun(original, this.#view));
+    run.add(change);
+    if (this.#mergesOnlyRepeats || this.#view.full) this.#endRun();
+  }
+
+  #addWrite(decoded: DecodedExchange, write: AcceptedWrite): void {
+    const isSameRun = (run: unknown): run is WriteRun => run instanceof WriteRun && !this.#repeatedWrites && run.accepts(decoded, write);
+    const run = isSameRun(this.#run) ? this.#run : this.#begin(new WriteRun(decoded, write, this.#view));
+    run.add(decoded, write);
+  }
+
+  #addRepeatedWrite(decoded: DecodedExchange, write: AcceptedWrite): void {
+    if (!(this.#run instanceof RepeatRun) && this.#run !== null) this.#endRun();
+    if (this.#repeatedWrites?.size === MANY_RESOURCES) this.#endRun();
+    const create = () => new WriteRun(decoded, 'repeats', this.#view);
+    const isPrintedNow = this.#view.isLive && this.#repeatedWrites === null;
+    this.#repeatedWrites ??= new Map();
+    const run = isPrintedNow ? create() : interned(this.#repeatedWrites, JSON.stringify(writerOf(decoded, this.#view)), create);
+    run.add(decoded, write);
+    if (isPrintedNow) this.#paragraphs.add([...run.lines(), ...this.#note(LIVE_REPEATS_NOTE)], 'writes');
+  }
+
+  #begin<Run extends RepeatRun | TopicRun | SameChangeRun | WriteRun>(run: Run): Run {
+    if (this.#run !== null || !(run instanceof RepeatRun)) this.#endRun();
+    this.#run = run;
+    return run;
+  }
+
   #endRun(): void {
     const run = this.#run;
+    if (run instanceof RepeatRun) this.#paragraphs.add(this.#view.isLive && run.count === 1 ? [] : run.lines(), 'repeats');
+    else if (run instanceof SameChangeRun) this.#paragraphs.add(run.lines(), 'same-changes');
+    else if (run !== null) this.#paragraphs.add(run.lines(), run instanceof WriteRun ? 'writes' : 'text');
+    for (const writes of this.#repeatedWrites?.values() ?? []) this.#paragraphs.add(writes.lines(), 'writes');
     this.#run = null;
-    if (run !== null && !(this.#view.isLive && run.count === 1)) this.#paragraphs.add(run.lines());
+    this.#repeatedWrites = null;
   }
 
-  #addRepeat(decoded: DecodedExchange, { firstNumber, hasError, isNewServer }: Extract<Comparison, { kind: 'repeat' }>): void {
-    const newServer = isNewServer ? decoded.exchange.connection.server : null;
-    if (this.#run?.newServer !== newServer) this.#endRun();
-    this.#run ??= new RepeatRun(decoded.number, firstNumber, newServer, this.#view);
-    this.#run.add(decoded, hasError);
-    if (this.#view.isLive && this.#run.count === 1) this.#paragraphs.add([...this.#run.lines(), ...this.#note(LIVE_REPEATS_NOTE)]);
+  /** Of the long trees, only the first of an API is printed, and only its beginning. */
+  #treeOf(decoded: DecodedExchange, { kind }: Comparison): 'whole' | 'short' | 'too-long' | 'none' {
+    const { listsAll, hex, depth } = this.#view;
+    if (kind !== 'new' || listsAll) return 'none';
+    if (hex || depth !== null || !hasLongTree(decoded)) return 'whole';
+    return this.#apisWithTree.has(decoded.exchange.apiKey) ? 'too-long' : 'short';
   }
 
-  #printExchange(decoded: DecodedExchange, comparison: Comparison): void {
+  #exchangeLines(decoded: DecodedExchange, comparison: Comparison, isTreeTooLong: boolean): string[] {
+    const view = this.#view;
     const { kind, differences } = comparison;
-    const { listsAll } = this.#view;
-    const heading = headingLines(decoded, this.#view);
-    const listing = kind === 'changed' ? 'differences' : listsAll ? 'all' : 'overrides';
-    const answer = resultLines(decoded, listing, comparison, this.#view, this.#inherited);
-    const isTooLong = kind === 'new' && !listsAll && this.#hasLongTree(decoded);
+    const listing = kind === 'changed' ? 'differences' : view.listsAll ? 'all' : 'overrides';
     const notes = [
-      kind === 'same-request' && !listsAll && `Tree omitted: the same request as #${comparison.firstNumber}.`,
-      kind === 'same-keys' && !listsAll && `Tree omitted: the same config keys as #${comparison.firstNumber}.`,
-      isTooLong && 'Tree omitted: it is very long. -f tree prints it.',
+      kind === 'same-request' && !view.listsAll && `Tree omitted: the same request as #${comparison.firstNumber}.`,
+      kind === 'same-keys' && !view.listsAll && `Tree omitted: the same config keys as #${comparison.firstNumber}.`,
+      isTreeTooLong && 'Tree omitted: it is very long. -f tree prints it.',
       decoded.cluster?.isFirstAtAddress === false && OTHER_CLUSTER_NOTE,
-      differences.some((difference) => difference.kind === 'change') && READER_NOTE,
+      ...changeNotes(differences, this.#writes, this.#limit.isReached ? 'some' : view.writes, view),
     ];
-    this.#paragraphs.add([...heading, ...answer, ...notes.flatMap((note) => (note ? this.#note(note) : []))]);
-    if (kind === 'new' && !listsAll && !isTooLong) this.#printTrees(decoded);
+    return [
+      ...headingLines(decoded, view),
+      ...resultLines(decoded, listing, comparison, view),
+      ...notes.flatMap((note) => (note ? this.#note(note) : [])),
+    ];
   }
 
-  #hasLongTree({ response, leftOut }: DecodedExchange): boolean {
-    if (response === null || this.#view.hex || this.#view.depth !== null) return false;
-    return configCount(response, leftOut?.response) > MAX_TREE_CONFIGS;
-  }
-
-  #printTrees(decoded: DecodedExchange): void {
+  #printTrees(decoded: DecodedExchange, isShort: boolean): void {
     const { exchange, response, leftOut } = decoded;
-    if (!this.#hasNotedFolding && !this.#view.hex && response !== null && hasManyConfigs(response, leftOut?.response)) {
+    if (isShort) this.#paragraphs.add(this.#note(SHORT_TREE_NOTE));
+    else if (!this.#hasNotedFolding && !this.#view.hex && response !== null && hasManyConfigs(response, leftOut?.response)) {
       this.#hasNotedFolding = true;
       this.#paragraphs.add(this.#note(FOLDED_CONFIGS_NOTE));
     }
     const api = `${exchange.apiKey} ${exchange.apiVersion}`;
     const trees = this.#describedApis.has(api) ? this.#trees.later : this.#trees.first;
-    if (response !== null) this.#describedApis.add(api);
+    if (response !== null) {
+      this.#describedApis.add(api);
+      this.#apisWithTree.add(exchange.apiKey);
+    }
     this.#paragraphs.begin();
-    trees.messages(decoded);
+    trees.messages(decoded, isShort ? beyondFirstResource(decoded) : null);
   }
 
   #note(text: string): string[] {

@@ -1,3 +1,4 @@
+import { unwrapped } from '../../base/text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import { paint, type Style, type Theme } from '../theme.ts';
@@ -10,6 +11,8 @@ export interface View {
   readonly width: number | null;
   /** Don't truncate values or client ids. */
   readonly full: boolean;
+  /** `-f configs`: all configs with their synonyms, and no trees. No list of resources is shortened. */
+  readonly listsAll?: boolean;
   readonly showSecrets: boolean;
   readonly theme: Theme;
   readonly times?: TimeStyle;
@@ -21,6 +24,11 @@ export const INDENT = 4;
 export const STEP = 2;
 /** The minimum width for wrapping, however narrow the terminal is. */
 const NARROWEST = 20;
+
+/** Whether a text without indentation takes only one line. */
+export function fits(text: string, { width }: View): boolean {
+  return width === null || columnsOf(unwrapped(safeText(text))) <= width;
+}
 
 /** Escapes a text and wraps it. Its first line is indented by `indent` columns, the others by `hanging`. */
 export function textLines(text: string, style: Style, { width }: Pick<View, 'width'>, indent: number, hanging = indent + STEP): string[] {

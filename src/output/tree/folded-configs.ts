@@ -1,6 +1,6 @@
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { resourceEntries } from '../../protocol/decode/resources.ts';
-import { auxAt, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { auxAt, childEntries, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import type { PlanNode } from '../../protocol/schema/plan.ts';
 
@@ -12,15 +12,17 @@ export function hasManyConfigs(message: Decoded, leftOut?: ReadonlySet<number> |
   return configCount(message, leftOut) > FEW_CONFIGS;
 }
 
-/** The configs of a DescribeConfigs response that match the filter; 0 for other messages. */
+/** The configs of a DescribeConfigs response that aren't left out, by themselves or with their resource; 0 for other messages. */
 export function configCount(message: Decoded, leftOut?: ReadonlySet<number> | null): number {
   if (message.plan.apiKey !== DESCRIBE_CONFIGS || message.plan.side !== 'response') return 0;
   let count = 0;
   for (const { index } of resourceEntries(message)) {
     const list = memberEntry(message, index, 'configs');
-    if (list !== NO_ENTRY) count += auxAt(message, list);
+    if (list === NO_ENTRY || leftOut?.has(index)) continue;
+    count += auxAt(message, list);
+    if (leftOut) for (const config of childEntries(message, list)) if (leftOut.has(config)) count--;
   }
-  return count - (leftOut?.size ?? 0);
+  return count;
 }
 
 /** Whether a tape entry is a config of a DescribeConfigs response, and was decoded to its end. */

@@ -31,6 +31,8 @@ export interface MessageFacts {
   readonly redacted: ReadonlySet<number> | null;
   /** Tape indexes of the array elements that filters exclude. The array's row shows their count. */
   readonly leftOut: ReadonlySet<number> | null;
+  /** Some of these elements are left out only to shorten the tree. */
+  readonly isShortened?: boolean;
   /** Why bytes are missing, in words; null if none are. */
   readonly missing: string | null;
   /** Supplies topic names, record batches and decoded byte fields. Null if unavailable. */
@@ -76,13 +78,19 @@ class TapeWalk {
   readonly #fields: readonly TreeField[];
   readonly #redacted: ReadonlySet<number> | null;
   readonly #leftOut: ReadonlySet<number> | null;
+  readonly #leftOutText: string;
   readonly #context: MessageContext | null;
   readonly #foldDepth: number;
   readonly #foldsConfigs: boolean;
   readonly #secretTagsOffset: number;
   #elements: RowSink['elements'];
 
-  constructor(decoded: Decoded, facts: Pick<MessageFacts, 'redacted' | 'leftOut' | 'context'>, options: RowOptions, sink: RowSink) {
+  constructor(
+    decoded: Decoded,
+    facts: Pick<MessageFacts, 'redacted' | 'leftOut' | 'isShortened' | 'context'>,
+    options: RowOptions,
+    sink: RowSink,
+  ) {
     const { plan } = decoded;
     this.#decoded = decoded;
     this.#options = options;
@@ -92,6 +100,7 @@ class TapeWalk {
     this.#redacted = facts.redacted;
     this.#secretTagsOffset = secretTagsOffset(decoded);
     this.#leftOut = facts.leftOut;
+    this.#leftOutText = facts.isShortened ? 'not shown' : 'left out by filters';
     this.#context = plan.hasContext ? facts.context : null;
     this.#foldDepth = options.depth ?? Number.POSITIVE_INFINITY;
     this.#foldsConfigs = options.foldsConfigs === true && hasManyConfigs(decoded, facts.leftOut);
@@ -250,7 +259,7 @@ class TapeWalk {
     const leftOut = this.#leftOut;
     row.value = count < 0 ? 'null' : counted(count, 'element');
     const filtered = leftOut === null ? 0 : this.#countChildren(index, (child) => leftOut.has(child));
-    if (filtered > 0) row.warning = `, ${filtered} left out by filters`;
+    if (filtered > 0) row.warning = `, ${filtered} ${this.#leftOutText}`;
   }
 
   #number(row: TreeRow, { kind, names, about }: PlanNode, index: number, aux: number): void {

@@ -3,7 +3,7 @@
 
 import { missingReason, reasonText } from '../../contract/reasons.ts';
 import type { PastedFrame } from '../../paste/pasted-frame.ts';
-import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { DecodedExchange, LeftOut } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import type { Forwarded } from '../../protocol/decode/forwarded.ts';
@@ -17,6 +17,7 @@ import { paint, type Theme } from '../theme.ts';
 import type { TimeStyle } from '../time.ts';
 import { forwardedHeadlines, headlines } from './headline.ts';
 import { byteLayout } from './hex.ts';
+import type { MessageFacts } from './message-rows.ts';
 import { MessageTree } from './message-tree.ts';
 
 /** Bytes of the size prefix. */
@@ -27,6 +28,9 @@ const notDecoded = 'not decoded: no schema for this version';
 type Kind = 'Request' | 'Response';
 type Api = Pick<Exchange, 'apiKey' | 'apiVersion'>;
 type FrameBytes = Pick<Frame, 'bytes' | 'size' | 'damage'>;
+
+/** The tape entries of array elements that a shortened tree omits. */
+export type HiddenEntries = Omit<LeftOut, 'count'>;
 
 export interface TreeOptions {
   /** The terminal's width in columns. Longer values and descriptions are truncated. Null for no limit. */
@@ -85,16 +89,21 @@ export class TreePrinter {
     this.messages(decoded);
   }
 
-  /** The trees of an exchange without its headline. */
-  messages(decoded: DecodedExchange): void {
-    const { exchange, request, response, leftOut, forwarded, context } = decoded;
-    this.message(exchange, 'Request', exchange.request, request, leftOut?.request ?? null, context);
+  /** The trees of an exchange without its headline. `hidden` replaces what the filter leaves out. */
+  messages(decoded: DecodedExchange, hidden: HiddenEntries | null = null): void {
+    const { exchange, request, response, forwarded, context } = decoded;
+    const facts = (side: keyof HiddenEntries) => ({
+      leftOut: (hidden ?? decoded.leftOut)?.[side] ?? null,
+      isShortened: hidden !== null,
+      context,
+    });
+    this.message(exchange, 'Request', exchange.request, request, facts('request'));
     if (forwarded !== null) {
       for (const line of forwardedHeadlines(forwarded, this.options)) this.line(line);
       this.embedded(forwarded, 'Request', forwarded.request, context);
     }
     if (exchange.response === null) this.line(paint(this.options.theme.bad, unanswered(decoded)));
-    else this.message(exchange, 'Response', exchange.response, response, leftOut?.response ?? null, context);
+    else this.message(exchange, 'Response', exchange.response, response, facts('response'));
     if (forwarded !== null && response !== null) this.embedded(forwarded, 'Response', forwarded.response, context);
   }
 
@@ -104,7 +113,10 @@ export class TreePrinter {
     this.isFirst = false;
     const { side, bytes, size, decoded, forwarded } = frame;
     const kind = side === 'request' ? 'Request' : 'Response';
-    this.message(frame, kind, { bytes, size: Math.max(size ?? 0, bytes.length - SIZE_BYTES), damage: null }, decoded, null, context);
+    this.message(frame, kind, { bytes, size: Math.max(size ?? 0, bytes.length - SIZE_BYTES), damage: null }, decoded, {
+      leftOut: null,
+      context,
+    });
     if (forwarded) this.embedded(forwarded, kind, forwarded[side], context);
   }
 
@@ -113,14 +125,14 @@ export class TreePrinter {
     kind: Kind,
     frame: FrameBytes,
     decoded: Decoded | null,
-    leftOut: ReadonlySet<number> | null,
-    context: MessageContext | null,
+    facts: Pick<MessageFacts, 'leftOut' | 'isShortened' | 'context'>,
   ): void {
+    const { context } = facts;
     const { theme, showSecrets, showRecords = false } = this.options;
     const redacted = decoded && secretEntries(decoded, showSecrets);
     const endOffset = frame.size + SIZE_BYTES;
     if (decoded === null) this.line(undecoded(exchange, kind, frame, theme));
-    else this.tree.print(decoded, { endOffset, redacted, leftOut, missing: frame.damage && reasonText(frame.damage), context });
+    else this.tree.print(decoded, { ...facts, endOffset, redacted, missing: frame.damage && reasonText(frame.damage) });
     if (!this.options.hex) return;
     const { bytes, origin, length } = decoded ?? { bytes: frame.bytes, origin: 0, length: frame.bytes.length };
     // Records of Kafka's own topics may hold passwords.

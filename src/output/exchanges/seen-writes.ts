@@ -1,0 +1,80 @@
+import { sha256 } from '../../base/platform/digest.ts';
+import { utf8Text } from '../../base/wire/text.ts';
+import type { ConfigDifference } from '../../configs/recent/differences.ts';
+import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
+import { hostOf } from '../../contract/address.ts';
+import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { Recent } from '../../protocol/decode/records/recent.ts';
+import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
+import type { AcceptedWrite } from './accepted-writes.ts';
+
+/** A broker gives up forwarding a request after 60 s (`retryTimeoutMs` of its channel to the controller, in `BrokerServer`). */
+const FORWARDING_NANOS = 60e9;
+
+/** The digests of the last writes to a resource's keys. The key null is a write that replaced all configs. */
+type LastWrites = Map<string | null, string>;
+
+/** Remembers the writes that were printed, to recognise their copies and repeats. What it can't remember counts as new. */
+export class SeenWrites {
+  /** By the title of the resource. */
+  readonly #last = new Map<string, LastWrites>();
+  readonly #requests = Recent.ofBytes<{ readonly isForwarded: boolean; readonly at: PacketTime }>();
+  readonly #limit: MemoryLimit;
+  #hasBrokerWrite = false;
+
+  constructor(limit: MemoryLimit) {
+    this.#limit = limit;
+  }
+
+  /**
+   * - `copy`: the capture has this write twice, from the client to a broker and from there to the controller (KIP-590);
+   * - `repeat`: the same client wrote the same values before, and neither a write nor a response has shown others since.
+   */
+  add(write: AcceptedWrite, decoded: DecodedExchange, isForwarded: boolean): 'new' | 'copy' | 'repeat' {
+    const { apiKey, clientId, connection } = decoded.exchange;
+    const content = [apiKey, clientId && utf8Text(clientId), write.title, write.edits];
+    if (this.#isCopy(digestOf([...content, decoded.exchange.correlationId]), decoded.exchange.request.first, isForwarded)) return 'copy';
+    this.#hasBrokerWrite ||= write.type === BROKER;
+    const digest = digestOf([...content, hostOf(connection.proxiedFor ?? connection.client), decoded.cluster?.number ?? 0]);
+    const isIncremental = apiKey === INCREMENTAL_ALTER_CONFIGS;
+    const keys = isIncremental ? write.edits.map(({ key }) => key) : [null];
+    const last: LastWrites | undefined = this.#last.get(write.title) ?? (this.#limit.reserve(write.title) ? new Map() : undefined);
+    if (last === undefined) return 'new';
+    this.#last.set(write.title, last);
+    // A topic that is created again was deleted in between.
+    if (apiKey !== CREATE_TOPICS && keys.length > 0 && keys.every((key) => last.get(key) === digest)) return 'repeat';
+    const stored = keys.filter((key) => last.has(key) || this.#limit.reserve(key + digest));
+    if (isIncremental) last.delete(null);
+    else last.clear();
+    for (const key of stored) last.set(key, digest);
+    return 'new';
+  }
+
+  /** A response shows a change, so the next write to its resource is no repeat. */
+  changed({ resource }: ConfigDifference): void {
+    const last = this.#last.get(resource);
+    for (const key of last?.keys() ?? []) last?.set(key, '');
+  }
+
+  /** Whether a write named the resource of a change, or a broker that the old or the new value is inherited from. */
+  mayExplain({ resource, before, after }: ConfigDifference): boolean {
+    const isOfBroker = [before?.source, after?.source].some(
+      (code) => code === DYNAMIC_BROKER_CONFIG || code === DYNAMIC_DEFAULT_BROKER_CONFIG,
+    );
+    return this.#last.has(resource) || (isOfBroker && this.#hasBrokerWrite);
+  }
+
+  #isCopy(id: string, at: PacketTime, isForwarded: boolean): boolean {
+    const other = this.#requests.get(id);
+    const isCopy = other !== undefined && other.isForwarded !== isForwarded && !(Math.abs(nanosBetween(other.at, at)) > FORWARDING_NANOS);
+    if (isCopy) this.#requests.delete(id);
+    else this.#requests.set(id, { isForwarded, at });
+    return isCopy;
+  }
+}
+
+function digestOf(parts: readonly unknown[]): string {
+  return sha256(Buffer.from(JSON.stringify(parts)));
+}

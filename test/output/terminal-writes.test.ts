@@ -1,0 +1,174 @@
+import test from 'ava';
+import { alter, captureOf, describe, envelope, replaceAll, type ScriptedExchange } from '../analysis/lab.ts';
+import { linuxTest } from '../helpers/linux.ts';
+import { runInProcess } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+import { onTerminal } from '../helpers/terminal.ts';
+import { inTurn, rowsOf, screenOf } from './terminal-screen.ts';
+
+const [SET, DELETE, APPEND] = [0, 1, 2];
+const [ON_TOPIC, FOR_BROKERS, STATIC, DEFAULT] = [1, 3, 4, 5];
+
+const write = (value: string, resource = 'topic:orders', more: Parameters<typeof alter>[3] = {}) =>
+  alter(0, resource, [['x', SET, value]], more);
+const read = (value: string, source = ON_TOPIC, resource = 'topic:orders') => describe(0, resource, [{ key: 'x', value, source }]);
+const line = (second: number, text: string) => `22:13:${20 + second} | "tool" ${text}; from 10.0.0.9`;
+
+function create(configs: Readonly<Record<string, string>>): ScriptedExchange {
+  const list = Object.entries(configs).map(([name, value]) => ({ name, value }));
+  const topic = { name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: list };
+  return {
+    api: 19,
+    version: 4,
+    at: 0,
+    request: { topics: [topic], timeoutMs: 1000, validateOnly: false },
+    response: { throttleTimeMs: 0, topics: [{ name: 'orders', errorCode: 0, errorMessage: null }] },
+  };
+}
+
+const edits = [
+  ['retention.ms', SET, '3600000'],
+  ['y', DELETE, null],
+  ['z', APPEND, 'a'],
+] as const;
+const secret = (value: string) => alter(0, 'broker:1', [['ssl.key.password', SET, value]]);
+const SECRET = 'altered broker 1: ssl.key.password=<redacted, 7 bytes>';
+
+const cases: readonly (readonly [title: string, script: ScriptedExchange[], expected: string[], args?: string[]])[] = [
+  ['each operation is named', [alter(0, 'topic:a', edits)], [line(0, 'altered topic a: retention.ms=3600000 (1 h), delete y, append z=a')]],
+  ['AlterConfigs replaces all configs', [replaceAll(0, 'topic:a', { x: '1' })], [line(0, 'replaced all configs of topic a: x=1')]],
+  ['a new topic is shown if it has configs', [create({}), create({ x: '1' })], [line(1, 'created topic orders: x=1')]],
+  [
+    'refused, unanswered and validated writes have no line',
+    [write('1', 'topic:a', { errorCode: 29 }), write('2', 'topic:a', { validateOnly: true }), write('3', 'topic:a', { response: null })],
+    [],
+  ],
+  [
+    'a secret is hidden, and another of the same length is no repeat',
+    [secret('hunter2'), secret('hunter3')],
+    [line(0, SECRET), line(1, SECRET)],
+  ],
+  ['--show-secrets prints it', [secret('hunter2')], [line(0, 'altered broker 1: ssl.key.password=hunter2')], ['--show-secrets']],
+  ['values are escaped', [write('\u001b[2J')], [line(0, 'altered topic orders: x=\\u001b[2J')]],
+  [
+    'a generic client id comes with its host',
+    [write('1', 'topic:a', { clientId: 'adminclient-1' })],
+    ['22:13:20 | "adminclient-1" at 10.0.0.9 altered topic a: x=1'],
+  ],
+  [
+    'the same values for several resources are one line',
+    [write('1', 'topic:a'), write('1', 'topic:b')],
+    ['22:13:20 to 22:13:21 | "tool" altered topic a, topic b: x=1; from 10.0.0.9'],
+  ],
+  [
+    'repeats are counted',
+    [write('1'), write('1'), write('1')],
+    [
+      line(0, 'altered topic orders: x=1'),
+      '22:13:21 to 22:13:22 | "tool" wrote the same values again, 2 times: topic orders; from 10.0.0.9',
+    ],
+  ],
+  [
+    'a write that undoes another is no repeat',
+    [write('1'), write('2'), write('1')],
+    ['1', '2', '1'].map((value, at) => line(at, `altered topic orders: x=${value}`)),
+  ],
+  [
+    'a write after all configs were replaced is no repeat',
+    [write('1'), replaceAll(0, 'topic:orders', {}), write('1')],
+    [
+      line(0, 'altered topic orders: x=1'),
+      line(1, 'replaced all configs of topic orders: no configs'),
+      line(2, 'altered topic orders: x=1'),
+    ],
+  ],
+  ['--topic applies', [write('1', 'topic:a'), write('2', 'topic:b')], [line(1, 'altered topic b: x=2')], ['--topic', 'b']],
+  ['--key applies', [write('1'), alter(0, 'topic:a', edits)], [line(1, 'altered topic a: delete y')], ['--key', 'y']],
+  ['--since applies', [write('1'), write('2')], [line(1, 'altered topic orders: x=2')], ['--since', '+500ms']],
+  ['--api leaves writes out', [write('1')], [], ['--api', 'DescribeConfigs']],
+  ['-f configs leaves writes out', [write('1')], [], ['-f', 'configs']],
+  [
+    'a forwarded write has its client, which filters see',
+    [envelope(0, write('1'), 'User:ops', [10, 0, 0, 7])],
+    ['22:13:20 | "tool" (User:ops) altered topic orders: x=1; from 10.0.0.7'],
+    ['--client-id', 'tool', '--principal', 'ops', '--client', '10.0.0.7'],
+  ],
+];
+
+for (const [title, script, expected, args] of cases)
+  test.serial(`write lines: ${title}`, async (t) => t.deepEqual(rowsOf(await screenOf(t, inTurn(script), args)), expected));
+
+test.serial('a write that the capture has before and after it was forwarded is printed once', async (t) => {
+  const sent = write('1', 'topic:orders', { correlationId: 5, takes: 0.5 });
+  const toController = {
+    client: '10.0.0.1:40001',
+    server: '10.0.0.5:9093',
+    script: [envelope(0.1, sent, 'User:ANONYMOUS', [10, 0, 0, 9])],
+  };
+  t.deepEqual(rowsOf(await screenOf(t, [{ script: [sent] }, toController])), [line(0, 'altered topic orders: x=1')]);
+});
+
+test.serial('--redact replaces the client, host, principal, topic and value of a write', async (t) => {
+  const script = [write('private'), envelope(0, write('private', 'topic:clicks'), 'User:ops', [10, 0, 0, 7])];
+  const screen = await screenOf(t, inTurn(script), ['--redact'], 200);
+  t.is(screen.match(/altered topic topic-\w+: .*=value-\w+; from /g)?.length, 2);
+  t.notRegex(screen, /private|orders|clicks|tool|ops|10\.0\.0/);
+});
+
+test.serial('a tool that keeps writing and polling the same value takes two more lines', async (t) => {
+  const rounds = Array.from({ length: 10 }, () => [write('1'), read('1')]).flat();
+  t.deepEqual(rowsOf(await screenOf(t, inTurn(rounds))).slice(4), [
+    '#2 to #10 | 9 repeats until 22:13:39, same responses; from "tool"',
+    '22:13:22 to 22:13:38 | "tool" wrote the same values again, 9 times: topic orders; from 10.0.0.9',
+  ]);
+});
+
+const NOT_ABOVE = 'This request did not make the change. Its write is not above, and may not be in the capture.';
+const ABOVE = 'This request did not make the change. See the writes above.';
+const FILE = "No request changes a static value: it takes an edit of the broker's file and a restart.";
+const notes: readonly (readonly [title: string, script: ScriptedExchange[], expected: string, args?: string[]])[] = [
+  ['after its write', [read('1'), write('2'), read('2')], ABOVE],
+  ['after a write to all brokers', [read('1', DEFAULT), write('2', 'broker:'), read('2', FOR_BROKERS)], ABOVE],
+  ['after a write to another topic', [read('1'), write('2', 'topic:clicks'), read('2')], NOT_ABOVE],
+  [
+    'whose write the filter hides',
+    [read('1'), write('2', 'topic:orders', { clientId: 'other' }), read('2')],
+    'This request did not make the change. To see who did, run kafka-dissect timeline.',
+    ['--client-id', 'tool'],
+  ],
+  ['of a static value', [read('1', STATIC, 'broker:1'), read('2', STATIC, 'broker:1')], FILE],
+  ['from a default to a static value', [read('1', DEFAULT), read('2', STATIC)], FILE],
+  ['from an override to a static value', [read('1'), read('2', STATIC)], NOT_ABOVE],
+];
+
+for (const [title, script, expected, args] of notes) {
+  test.serial(`the note below a change ${title}`, async (t) => {
+    const rows = rowsOf(await screenOf(t, inTurn(script), args));
+    t.is(rows[rows.indexOf('#2') + 3], expected);
+  });
+}
+
+test.serial('the view points to timeline only for writes that it does not show', async (t) => {
+  t.notRegex(await screenOf(t, inTurn([read('1'), write('2'), write('3', 'topic:a', { validateOnly: true })])), /timeline/);
+  t.regex(await screenOf(t, inTurn([read('1'), write('2', 'topic:a', { errorCode: 29 })])), /refused or not confirmed.*\n.*timeline/);
+});
+
+test.serial('write lines change neither the numbers of exchanges, nor the diagnostics, nor the exit code', async (t) => {
+  const file = scratchFile(
+    t,
+    'a.pcap',
+    captureOf(...inTurn([secret('hunter2'), read('1'), write('2', 'topic:a', { responseVersion: 0 })])),
+  );
+  const piped = await runInProcess(['--strict', file]);
+  const shown = await runInProcess(['--strict', '--no-color', file], { columns: 100, rows: 24 });
+  t.deepEqual([shown.code, shown.stderr.toString()], [piped.code, piped.stderr.toString()]);
+  t.regex(shown.stdout.toString(), /altered broker 1.*\n\n#1 /);
+});
+
+linuxTest('a pipe shows a write and its first repeat before it ends', async (t) => {
+  const capture = scratchFile(t, 'a.pcap', captureOf(...inTurn([write('1'), write('1')])));
+  const seen = scratchFile(t, 'seen.txt', new Uint8Array());
+  const writer = `cat ${capture}; for i in $(seq 600); do grep -q "agai[n]" ${seen} && echo shown >&2 && break; sleep 0.1; done`;
+  const text = await onTerminal(`script -qfec '(${writer}) | kafka_dissect -q' ${seen}`, { NO_COLOR: '1' });
+  t.regex(text, /altered topic orders: x=1.*same values again.*shown/s);
+});
