@@ -376,7 +376,7 @@ export const errorScenes: readonly Scene[] = [
     about: 'many clients that lack one ACL are one finding',
     trigger: Array.from({ length: 30 }, (_, index) => app(index, write(1, DENIED))),
     script:
-      'problem: Client "app-0" and 29 other clients lack an ACL for WRITE on topic "orders" | Produce from clients "app-0", "app-1", "app-2" and 27 more failed 30 times with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for WRITE on topic "orders".',
+      'problem: Clients app-* (30 instances) lack an ACL for WRITE on topic "orders" | Produce from clients app-* (30 instances) failed 30 times with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for WRITE on topic "orders".',
     nearMiss: [shop(write(1))],
   },
   {
@@ -482,7 +482,7 @@ export const errorScenes: readonly Scene[] = [
     about: 'many clients are one finding',
     trigger: Array.from({ length: 30 }, (_, index) => app(index, throttledAt(1))),
     script:
-      'notice: Brokers throttled client "app-0" and 29 other clients for up to 4 s | A quota throttled clients "app-0", "app-1", "app-2" and 27 more for up to 4 s, 30 times. The throttle time was in responses to Produce.',
+      'notice: Brokers throttled clients app-* (30 instances) for up to 4 s | A quota throttled clients app-* (30 instances) for up to 4 s, 30 times. The throttle time was in responses to Produce.',
     nearMiss: [shop(write(1))],
   },
   {

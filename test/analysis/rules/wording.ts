@@ -1,6 +1,7 @@
 import type { Found } from '../../../src/analysis/queries/findings.ts';
 import { statedNames } from '../../../src/analysis/scope/names.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
+import { parseTexts } from '../../../src/filters/pattern.ts';
 import { codeNamed } from '../../../src/protocol/schema/codes.ts';
 import { GROUP, TOPIC } from '../../../src/protocol/schema/enums.ts';
 import { errorNames } from '../../../src/protocol/schema/error-codes.ts';
@@ -48,6 +49,7 @@ export function unstatedNames({ linked, wording }: Found) {
     if (typeof part === 'string') return false;
     if (part.kind === 'topic') return !names.of(TOPIC).has(part.value);
     if (part.kind === 'group') return !names.of(GROUP).has(part.value);
+    if ('isPattern' in part) return ![...names.clientIds].some((id) => id !== null && parseTexts('--client-id', part.value)(id));
     if (part.kind === 'client') return !part.isPeer && !names.clientIds.has(part.value);
     if (part.kind === 'error') return !names.errors.has(codeNamed(errorNames, part.name));
     return part.kind === 'config' && !names.keys.has(part.name);
