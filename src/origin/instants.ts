@@ -58,3 +58,11 @@ export function spanOf(items: readonly (Span | PacketPosition)[]): Span {
 export function elapsed(from: PacketTime | null, to: PacketTime | null): number {
   return from === null || to === null ? Number.NaN : nanosBetween(from, to) / 1e6;
 }
+
+/** The clocks of two captures may be this far apart. */
+const CLOCK_OFFSET_MILLIS = 5000;
+
+/** Like {@link elapsed}, but the least that it can be if the packets are in different captures, whose clocks may differ. */
+export function leastElapsed(from: PacketPosition, to: PacketPosition): number {
+  return elapsed(from, to) - (from.capture === to.capture ? 0 : CLOCK_OFFSET_MILLIS);
+}

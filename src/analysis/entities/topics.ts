@@ -1,11 +1,12 @@
 import { indexed, interned, unique } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
+import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../model/small-index.ts';
 import type { ListedState } from '../model/topics.ts';
 import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/traffic.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
-import { type Broker, brokerWithId, clusterIdOf, hasSeveralClusters } from './brokers.ts';
+import { type Broker, brokerAt, brokerWithId, clusterIdOf, hasSeveralClusters, isOneCluster } from './brokers.ts';
 import { type Group, groupAt, groupOfReader } from './groups.ts';
 import { joinFlows, joinLogs, merged } from './traffic.ts';
 
@@ -127,6 +128,18 @@ export function topicAt(cluster: Cluster, nameOrId: string, server: Server): Top
   const name = cluster.topics.name(nameOrId);
   const byName = interned(all.byCluster, clusterIdOf(cluster, server), () => new Map<string, Topic>());
   return interned(byName, name, () => new Topic(cluster, all.count++, name, server));
+}
+
+/** The topics that got a new id. */
+export function idChangesOf(cluster: Cluster) {
+  return [...cluster.topics.idChanges.values()].flatMap(({ topic, from, to, isRefuted }) => {
+    const [one, other] = [brokerAt(cluster, from.server), brokerAt(cluster, to.server)];
+    // Two clusters may have the same cluster id, such as the default of a container image. Their node ids then repeat on other hosts.
+    const mayBeTwoClusters = one === other ? from.server.host !== to.server.host : !isOneCluster(cluster, from.server, to.server);
+    // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
+    if (isRefuted || mayBeTwoClusters || from.apiKey === CREATE_TOPICS) return [];
+    return { topic: topicAt(cluster, topic, to.server), from, to };
+  });
 }
 
 /** A fact of the model, with entities in place of its topic's name and its partition's index. */

@@ -40,6 +40,9 @@ export class Brokers extends Store implements Topology {
   readonly recordServers = this.map<Server, true>('listeners', MAX_BROKER_ADDRESSES);
   /** The node whose partitions each server served as their leader; null if it served the partitions of several leaders. */
   readonly #leaders = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
+  /** By address, the nodes that Metadata responses have listed together with it, and that therefore have a listener of the same name. */
+  readonly #listedWith = this.map<string, Set<number>>('listeners', MAX_BROKER_ADDRESSES);
+  readonly #listedBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
   #lastAdvertised: readonly Listener[] = [];
 
   /** Records the listeners of one message. Most messages repeat those of the one before. */
@@ -70,6 +73,14 @@ export class Brokers extends Store implements Topology {
       note(this.#hosts, `${nodeId} ${address}`);
       noteSole(this.#soleNodes, address);
     }
+  }
+
+  /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
+  listedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
+    const all = addresses.map((address) => this.#listedWith.get(address)).find(Boolean) ?? new Set<number>();
+    for (const address of addresses) if (this.#listedWith.get(address) !== all) this.#listedWith.set(address, all);
+    for (const nodeId of nodeIds) if (!all.has(nodeId) && this.#listedBudget.take()) all.add(nodeId);
+    return all;
   }
 
   /** Records a controller that DescribeCluster lists (KIP-919). */

@@ -1,5 +1,5 @@
 import { isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import type { Sighting } from './topic-ids.ts';
 
 /** The partition count of a topic in one response. */
 export interface ListedCount {
@@ -8,8 +8,7 @@ export interface ListedCount {
   readonly topicId: string | null;
   /** Of partition 0; -1 before Metadata version 7. */
   readonly leaderEpoch: number;
-  /** Without the client, whose id would stay in memory for as long as the topic does. */
-  readonly origin: Pick<Origin, 'apiKey' | 'server' | 'first' | 'last'>;
+  readonly origin: Sighting;
 }
 
 /** The last response with a topic's old partition count, and the first one with a higher count. */

@@ -1,7 +1,6 @@
 import { interned } from '../../base/collections.ts';
-import { millisBetween } from '../../contract/time.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
+import { isAfter, leastElapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -11,6 +10,7 @@ import { type LeaderSign, LeaderSigns, type PartitionKey, type Service, STALE_MI
 import { type CountIncrease, compareCounts, type ListedCount } from './partition-counts.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { NO_ITEMS } from './small-index.ts';
+import { type IdChange, mayLagBehind, type Sighting } from './topic-ids.ts';
 
 /** `Uuid.ZERO_UUID`: no topic id. */
 export const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
@@ -57,6 +57,8 @@ interface KnownTopic {
   /** Unique over all clusters. */
   readonly serial: number;
   id: string | null;
+  /** The latest exchange with this id. */
+  idSeen: Sighting | null;
   partitionCount: number | null;
   /** The latest response with the highest partition count that the topic has had since it was created. */
   highestCount: ListedCount | null;
@@ -73,12 +75,14 @@ export class Topics extends PerClusterStore {
   /** Changes of a partition's leader, leader epoch, ISR or replicas. */
   readonly changes = this.list<PartitionChange>('changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
   readonly countIncreases = this.list<CountIncrease>('changes of partition counts', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
+  readonly idChanges = this.list<IdChange>('changes of topic ids', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
   /** The offset of the latest record of the metadata log that was applied. */
   readonly logOffsets = this.perCluster<'latest', number>('clusters', MAX_BROKER_ADDRESSES);
   readonly batchNames: BatchNames = new BatchNames(this.limits, (id, name) => this.#names.has(id) || this.hasStatedId(name));
   /** By id. Topic ids are unique over all clusters. */
   readonly #names = this.map<string, string>('topic names', MAX_TOPIC_NAMES, textLength);
   readonly #topics = this.perCluster<string, KnownTopic>('topics', MAX_TOPIC_NAMES);
+  readonly #byFormerId = this.map<string, IdChange>('changes of topic ids', MAX_SUMMARY_ROWS);
   #topicCount = 0;
   #cached: KnownTopic | undefined;
   /** By {@link stateKey}. */
@@ -89,17 +93,21 @@ export class Topics extends PerClusterStore {
   #sharedSince: PacketPosition | null = null;
 
   /** Records that a message has both the id and the name of a topic. */
-  named(id: string | undefined, name: string | null, server?: Server): void {
+  named(id: string | undefined, name: string | null, seen?: Sighting): void {
     if (id === undefined || id === NO_ID || !name) return;
     if (this.#names.get(id) !== name) this.#names.set(id, name);
     // Without a server, a second id may be another cluster's.
-    if (server === undefined && this.hasStatedId(name)) return;
-    const known = this.#ensure(name, server);
-    const isCreatedAgain = known.id !== null && known.id !== id;
+    if (seen === undefined ? this.hasStatedId(name) : this.isFormerId(id, seen)) return;
+    const known = this.#ensure(name, seen?.server);
+    if (known.id !== null && known.id !== id && seen !== undefined) this.#startOver(known, known.id, id, seen);
     known.id = id;
-    if (isCreatedAgain) known.highestCount = null;
-    // Its leader epochs start over.
-    for (let partition = 0; isCreatedAgain && this.#delete(known, partition); ) partition++;
+    known.idSeen = seen ?? null;
+  }
+
+  /** Whether an exchange is about a topic that has since been created again, as a lagging broker still lists it. */
+  isFormerId(id: string, seen: Sighting): boolean {
+    const change = this.#byFormerId.get(id);
+    return change !== undefined && mayLagBehind(change, seen);
   }
 
   /** The name of a topic, or its id if no name is known so far. */
@@ -240,9 +248,23 @@ export class Topics extends PerClusterStore {
       topic,
       serial: this.#topicCount++,
       id: null,
+      idSeen: null,
       partitionCount: null,
       highestCount: null,
     }));
+  }
+
+  /** Records that a topic has a new id. Its partitions and their leader epochs start over. */
+  #startOver(known: KnownTopic, formerId: string, id: string, to: Sighting): void {
+    const reversed = this.#byFormerId.get(id);
+    if (reversed !== undefined) reversed.isRefuted = true;
+    else if (known.idSeen !== null) {
+      const change = { topic: known.topic, from: known.idSeen, to, isRefuted: false };
+      this.idChanges.push(change);
+      this.#byFormerId.set(formerId, change);
+    }
+    known.highestCount = null;
+    for (let partition = 0; this.#delete(known, partition); ) partition++;
   }
 
   #hasSeveralLeaders(topic: string, partition: number, server: Server): boolean {
@@ -296,15 +318,16 @@ export class Topics extends PerClusterStore {
   #isStale(state: PartitionState, known: ListedState, source: 'controller' | 'broker'): boolean {
     if (state.leaderEpoch >= 0 && known.leaderEpoch >= 0 && state.leaderEpoch !== known.leaderEpoch)
       return state.leaderEpoch < known.leaderEpoch;
-    // One broker's metadata never goes back.
-    if (state.server === known.server && this.brokers.nodeAt(state.server) !== null) return false;
-    return source === 'broker' && isFresh(known, state.since) && known.replaced.includes(listing(state));
+    // By one clock, neither the controller's decisions nor one broker's metadata go back.
+    const isOneSource = source === 'controller' || (state.server === known.server && this.brokers.nodeAt(state.server) !== null);
+    if (isOneSource && state.since.capture === known.since.capture) return false;
+    return isFresh(known, state.since) && known.replaced.includes(listing(state));
   }
 }
 
 /** Whether some broker may not have learned of a state yet. */
 function isFresh({ since }: ListedState, now: PacketPosition): boolean {
-  return (millisBetween(since, now) ?? STALE_MILLIS) < STALE_MILLIS;
+  return leastElapsed(since, now) < STALE_MILLIS;
 }
 
 /** All brokers list an ISR in the controller's order, so the same replicas in another order are a new state. */

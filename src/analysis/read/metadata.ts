@@ -1,12 +1,13 @@
 import { indexed } from '../../base/collections.ts';
 import type { Origin } from '../../origin/origin.ts';
-import type { Bodies } from '../../protocol/decode/views.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import { endpointOf, type Listener } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { NO_ID, type PartitionState } from '../model/topics.ts';
+import type { Sighting } from '../model/topic-ids.ts';
+import { NO_ID, type PartitionState, type Topics } from '../model/topics.ts';
+import { type Listing, provenState } from './listed-partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** `EndpointType.BROKER`; the other type lists controllers (KIP-919). */
@@ -26,7 +27,7 @@ export const names: Reader = {
     for (const { nodeId = -1, host = '', port } of response.brokers ?? [])
       if (port !== undefined) listeners.push({ clusterId, nodeId, host, port });
     brokers.advertised(listeners);
-    for (const { topicId, name = null } of response.topics ?? []) topics.named(topicId, name, origin.server);
+    nameTopics(response.topics, origin, topics);
   },
   DescribeCluster({ origin, response }, { brokers }) {
     if (response?.errorCode !== 0) return;
@@ -53,24 +54,38 @@ export const names: Reader = {
       if (result.resourceType === BROKER && result.errorCode === 0) brokers.noteDescribedConfigs(origin.server, result.resourceName);
   },
   DescribeTopicPartitions({ origin, response }, { topics }) {
-    for (const { topicId, name } of response?.topics ?? []) topics.named(topicId, name, origin.server);
+    nameTopics(response?.topics, origin, topics);
   },
   CreateTopics({ origin, response }, { topics }) {
-    for (const { topicId, name } of response?.topics ?? []) topics.named(topicId, name, origin.server);
+    nameTopics(response?.topics, origin, topics);
   },
 };
 
+function nameTopics(listed: Iterable<{ topicId?: string; name?: string | null }> | undefined, origin: Origin, topics: Topics): void {
+  const seen = sightingOf(origin);
+  for (const { topicId, name = null } of listed ?? []) topics.named(topicId, name, seen);
+}
+
+function sightingOf({ apiKey, server, first, last }: Origin): Sighting {
+  return { apiKey, server, first, last };
+}
+
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */
 export const partitionStates: Reader = {
-  Metadata({ origin, response }, cluster) {
+  Metadata(exchange, cluster) {
+    const { origin, response } = exchange;
+    const listed = response?.brokers ?? [];
+    const byAddress = indexed(listed, ({ host, port }) => endpointOf(host, port));
     const { sharedAddresses } = cluster.bootstraps;
-    for (const [address, same] of indexed(response?.brokers ?? [], ({ host, port }) => endpointOf(host, port)))
+    for (const [address, same] of byAddress)
       if (same.length > 1)
         sharedAddresses.ensure(origin.server, address, () => ({ address, nodeIds: same.map(({ nodeId }) => nodeId), origin }));
-    readTopics(response?.topics ?? [], origin, cluster);
+    const nodeIds = listed.map(({ nodeId }) => nodeId);
+    const withListener = listed.length === 0 ? null : cluster.brokers.listedTogether([...byAddress.keys()], nodeIds);
+    readTopics(exchange, withListener, cluster);
   },
-  DescribeTopicPartitions({ origin, response }, cluster) {
-    readTopics(response?.topics ?? [], origin, cluster, response?.nextCursor?.topicName);
+  DescribeTopicPartitions(exchange, cluster) {
+    readTopics(exchange, null, cluster, exchange.response?.nextCursor?.topicName);
   },
   LeaderAndIsr: readDecisions,
   UpdateMetadata: readDecisions,
@@ -83,7 +98,7 @@ function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>
   const { first: since, server } = origin;
   const ungrouped = { topicName: '', topicId: undefined, partitionStates: request.ungroupedPartitionStates ?? [] };
   for (const topic of request.topicStates ?? [ungrouped]) {
-    topics.named(topic.topicId, topic.topicName, server);
+    topics.named(topic.topicId, topic.topicName, sightingOf(origin));
     for (const state of topic.partitionStates) {
       const { topicName = topic.topicName, partitionIndex, leader, leaderEpoch, isr, replicas } = state;
       const { offlineReplicas } = state as Pick<PartitionState, 'offlineReplicas'>;
@@ -96,20 +111,24 @@ function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>
 
 /** `continued` is the topic whose further partitions follow in the next response (KIP-966). */
 function readTopics(
-  listed: Iterable<Bodies['MetadataResponse']['topics'][number]>,
-  { apiKey, server, first, last }: Origin,
+  exchange: ReadExchange<'Metadata' | 'DescribeTopicPartitions'>,
+  withListener: Listing['withListener'],
   { topics }: Cluster,
   continued?: string,
 ): void {
-  const origin = { apiKey, server, first, last };
-  for (const { name, topicId = NO_ID, errorCode, partitions } of listed) {
-    if (name === null) continue;
+  const origin = sightingOf(exchange.origin);
+  const { server } = origin;
+  const listing = { ...origin, apiVersion: exchange.decoded.exchange.apiVersion, withListener };
+  for (const { name, topicId = NO_ID, errorCode, partitions } of exchange.response?.topics ?? []) {
+    if (name === null || topics.isFormerId(topicId, origin)) continue;
     if (errorCode === UNKNOWN_TOPIC) topics.noteUnknown(name, server);
+    const known = (partition: number) => topics.partition(name, partition, server);
     let count = 0;
     let firstEpoch = -1;
     for (const partition of partitions) {
-      const { partitionIndex, leaderId: leader, leaderEpoch = -1, isrNodes: isr, replicaNodes: replicas, offlineReplicas } = partition;
-      topics.noteState(name, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since: last, server }, 'broker');
+      const { partitionIndex, leaderEpoch = -1 } = partition;
+      const state = provenState(partition, listing, known);
+      if (state !== null) topics.noteState(name, partitionIndex, state, 'broker');
       count = Math.max(count, partitionIndex + 1);
       if (partitionIndex === 0) firstEpoch = leaderEpoch;
     }

@@ -15,7 +15,8 @@ import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
 import { assignorOf } from '../../inference/groups/assignors.ts';
-import { adjacentOperations, creations } from '../../inference/requests/operations.ts';
+import { creations } from '../../inference/requests/operations.ts';
+import { creationsAndDeletions, replacementAt } from '../../inference/requests/replacements.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import * as say from '../say.ts';
 import { missingCoordinatorSentence } from './coordinators.ts';
@@ -46,7 +47,7 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (resource === null) return null;
-  if (code === UNKNOWN_TOPIC && topic !== null) return unknownTopicHint(cluster, topic, last);
+  if (code === UNKNOWN_TOPIC && topic !== null) return unknownTopicHint(cluster, topic, failure.first, last);
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
   if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
   if (code === INVALID_TOPIC) return inBothPlaces(message`no topic can have this name`);
@@ -111,21 +112,29 @@ function hasServed(cluster: Cluster, { clusterId }: Broker, apis: ReadonlySet<nu
   );
 }
 
-function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition): Hint {
+function unknownTopicHint(cluster: Cluster, topic: Topic, first: PacketPosition, last: PacketPosition): Hint {
+  const ofRefusalRow = message`the broker has no topic of this name: misspelt, deleted, or of another cluster`;
+  if ([first, last].some((at) => replacementAt(cluster, topic, at)))
+    return { sentence: message`the topic had been deleted, and was created again later`, ofRefusalRow };
+  const since = topic.stateOf(0)?.since;
+  const latest = creationsAndDeletions(cluster)
+    .get(topic)
+    ?.findLast(({ origin }) => isAfter(last, origin.first));
+  const isListedAgain = since !== undefined && latest !== undefined && isAfter(since, latest.origin.last);
+  if (latest?.kind === 'topic-deleted' && !isListedAgain) return { sentence: message`the topic had been deleted`, ofRefusalRow };
   const creation = creations(cluster).get(topic)?.at(-1);
-  if (creation && isAfter(creation.origin.first, last))
+  if (creation && isAfter(creation.origin.first, last) && !(since && isAfter(first, since)))
     return {
       sentence: message`the topic did not exist yet, and was created later`,
       ofRefusalRow: message`the topic did not exist yet: it was created later`,
     };
-  if (creation && elapsed(creation.origin.last, last) < PROPAGATION_MILLIS && adjacentOperations(cluster).get(creation)?.next === undefined)
+  if (latest?.kind === 'topic-created' && elapsed(latest.origin.last, last) < PROPAGATION_MILLIS)
     return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
-  const since = topic.stateOf(0)?.since;
   return {
     sentence: since
       ? message`the broker did not know the topic or the partition, but ${isAfter(since, last) ? 'a later' : 'an earlier'} Metadata response lists the topic`
       : message`the broker has no such topic`,
-    ofRefusalRow: message`the broker has no topic of this name: misspelt, deleted, or of another cluster`,
+    ofRefusalRow,
   };
 }
 

@@ -1,5 +1,5 @@
 import { indexed, lastWhere, unique } from '../../../base/collections.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { elapsed, leastElapsed, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -24,8 +24,8 @@ export const coveredWaits = derived((cluster) =>
 );
 
 /**
- * Finds the freezes of all listeners. A freeze is proven only if several connections wait, and at least one request needs no other broker:
- * a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
+ * Finds the freezes of all listeners. A freeze is proven only if several connections wait or the broker leaves an ISR, and at least one
+ * request needs no other broker: a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
  */
 export function* freezes(cluster: Cluster): Generator<Freeze> {
   const long = indexed(
@@ -48,8 +48,12 @@ export function* freezes(cluster: Cluster): Generator<Freeze> {
         (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
         (silence.from === null && isrExits(cluster, server, first, silence.to).length > 0);
       const areSeveral = unique(waiting, ({ origin }) => origin.endpoint).length > 1;
+      // A follower has one connection to its leader. The controller confirms what that shows, by removing the broker from an ISR.
+      const wasRemoved = isrExits(cluster, server, first, silence.to).some(
+        ({ since }) => leastElapsed(first, since) >= SILENCE_MILLIS && elapsed(since, silence.to) > 0,
+      );
       const isCovered = silence.from === null || silence.to === null || wouldShow(cluster, { server }, first, silence.to);
-      yield { ...silence, first, isProven: isSure && isAtFault && areSeveral && isCovered };
+      yield { ...silence, first, isProven: isSure && isAtFault && (areSeveral || wasRemoved) && isCovered };
     }
   }
 }

@@ -1,5 +1,5 @@
 import { indexed, lastWhere } from '../../../base/collections.ts';
-import { compareTimes, elapsed, inOrder, isAfter } from '../../../origin/instants.ts';
+import { compareTimes, elapsed, inOrder, isAfter, leastElapsed } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { EARLY_MILLIS } from '../../../origin/timings.ts';
@@ -147,7 +147,7 @@ function stayedInIsr(cluster: Cluster, server: Server, { at, back }: Closure): b
   return outOfSyncPeriodsWithin(cluster, server, interval(at, at, 0, SHUTDOWN_MILLIS)).some(({ nodeId, before }) => {
     // The last member of an ISR can't be removed from it.
     if (before === null || before.isr.length < 2 || nodeId !== brokerAt(cluster, server).nodeId) return false;
-    return elapsed(at, before.seen) > EARLY_MILLIS && elapsed(before.since, at) > 0 && !(elapsed(back, before.seen) > 0);
+    return leastElapsed(at, before.seen) > EARLY_MILLIS && elapsed(before.since, at) > 0 && !(elapsed(back, before.seen) > 0);
   });
 }
 
@@ -184,12 +184,11 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
     const areSeveral = index - from >= MIN_CONNECTIONS;
     const refusal = lastWhere(refused, ({ first }) => elapsed(at, first) < STOP_MILLIS)?.first ?? null;
     const isRefusing = areSeveral && elapsed(at, refusal) >= 0;
-    // On a path that is cut, the FIN of a process that has ended is sent only after the data before it has been acknowledged.
-    const hasLateFins =
-      isRefusing &&
-      !(elapsed(at, keptUntil) >= STOP_MILLIS) &&
-      elapsed(at, servedUntil) < SHUTDOWN_MILLIS &&
-      !(elapsed(back, servedUntil) > 0);
+    // On a path that is cut, the FIN of a process that has ended is sent only after the data before it has been acknowledged. The client's
+    // FIN may then come first, although the server has served nobody in the meantime.
+    const isKeptInUse =
+      elapsed(at, keptUntil) >= STOP_MILLIS && !(silenceAt(cluster, server, at)?.from && isSilent(cluster, server, at, keptUntil));
+    const hasLateFins = isRefusing && !isKeptInUse && elapsed(at, servedUntil) < SHUTDOWN_MILLIS && !(elapsed(back, servedUntil) > 0);
     // If the capture lacks a connection's FIN, the connection seems to survive the stop.
     const lacksFins = areSeveral && lacksPackets(cluster) && fellSilent(cluster, server, at);
     if (!(elapsed(at, servedUntil) < STOP_MILLIS || hasLateFins || lacksFins)) continue;

@@ -15,8 +15,9 @@ import { writtenPartitions } from '../../inference/producers/added-partitions.ts
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { type PartitionIncrease, unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
+import { replacements } from '../../inference/requests/replacements.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { replacementFinding, replacements } from './shared/replacements.ts';
+import { changedConfigs, replacementFinding } from './shared/replacement-finding.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
 
@@ -33,7 +34,7 @@ export const clusterChanged: Rule = {
   *find(cluster) {
     // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
     for (const replacement of replacements(cluster))
-      if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(cluster, replacement);
+      if (replacement.wasTemporary && changedConfigs(cluster, replacement).length > 0) yield replacementFinding(cluster, replacement);
     const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
     yield* operationFindings(cluster, adminOperations(cluster).filter(isShown));
     for (const alike of alikeIncreases(unrequestedIncreases(cluster))) yield increaseFinding(cluster, alike);

@@ -36,6 +36,7 @@ export const recordsRefused: Rule = {
     'transaction-timed-out',
     'clients-fenced',
     'change-broke-requests',
+    'topic-replaced',
     'broker-stopped',
     'broker-unresponsive',
     'address-shared',

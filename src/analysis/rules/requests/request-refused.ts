@@ -38,6 +38,7 @@ export const requestRefused: Rule = {
     'assignment-empty',
     'lock-expired',
     'change-broke-requests',
+    'topic-replaced',
     'broker-stopped',
     'broker-unresponsive',
     'address-shared',

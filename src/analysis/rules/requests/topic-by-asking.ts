@@ -1,12 +1,14 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
+import type { Origin } from '../../../origin/origin.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { creations } from '../../inference/requests/operations.ts';
+import { replacementAt } from '../../inference/requests/replacements.ts';
 import type { Cluster } from '../../model/cluster.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
@@ -25,8 +27,11 @@ export const topicByAsking: Rule = {
     routineWhen: 'The cluster relies on auto.create.topics.enable.',
     action: "Check the topic's name for a typo. The topic has the brokers' default number of partitions and default configs.",
   },
+  causedBy: ['topic-replaced'],
   find: (cluster) =>
-    grouped(detect(cluster), ({ origin, topic }) => [origin.client.serial, topic.clusterId]).map((created) => describe(cluster, created)),
+    grouped(detect(cluster), ({ origin, topic, replacement }) => [origin.client.serial, topic.clusterId, replacement && topic]).map(
+      (created) => describe(cluster, created),
+    ),
 };
 
 /** For each auto-created topic, the first Metadata request that found it missing. */
@@ -34,19 +39,27 @@ function detect(cluster: Cluster) {
   const requests = failuresOf(cluster).flatMap(({ origin, code, details, first, recovered, topic }) => {
     if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null || creations(cluster).has(topic)) return [];
     const millis = elapsed(first, recovered ?? topic.stateOf(0)?.since ?? null);
-    return millis >= 0 && millis < CREATION_MILLIS ? { topic, origin } : [];
+    if (!(millis >= 0 && millis < CREATION_MILLIS)) return [];
+    const replacement = replacementAt(cluster, topic, first);
+    // Somebody outside the capture who deleted the topic may as well have created it again.
+    return replacement && !replacement.deletion && autoCreates(cluster, origin) !== 'true' ? [] : { topic, origin, replacement };
   });
   return Array.from(indexed(requests, ({ topic }) => topic).values(), ([first]) => first);
 }
 
-function describe({ configs }: Cluster, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
-  const [{ topic, origin }] = created;
+/** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */
+function autoCreates({ configs }: Cluster, { server, first }: Origin): string | null | undefined {
+  const broker = configs.ofBrokerAt(server);
+  return broker && configs.valueAt(broker, AUTO_CREATE, first, server)?.value;
+}
+
+function describe(cluster: Cluster, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
+  const [{ topic, origin, replacement }] = created;
   const topics = created.map((each) => each.topic);
   const origins = created.map((each) => each.origin);
   const isOne = topics.length === 1;
   const missing = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
-  const broker = configs.ofBrokerAt(origin.server);
-  const isDisabled = broker !== undefined && configs.valueAt(broker, AUTO_CREATE, origin.first, origin.server)?.value === 'false';
+  const isDisabled = autoCreates(cluster, origin) === 'false';
   return findingFrom(origins, {
     title: message`Metadata was requested for ${missing}, which then appeared`,
     text: [
@@ -54,9 +67,11 @@ function describe({ configs }: Cluster, created: NonEmpty<ReturnType<typeof dete
       message`${isOne ? 'the topic' : 'each topic'} existed within seconds`,
     ],
     probableCause: !isDisabled && message`a broker auto-created ${isOne ? 'it' : 'them'} (${say.configKey(AUTO_CREATE)})`,
+    isProbableCauseDeeper: true,
     about: { topics, configKeys: [AUTO_CREATE] },
     showValuesOf: [AUTO_CREATE],
     ...spanOf(origins.map(({ last }) => last)),
     resource: topic,
+    explainedBy: replacement ? [replacement] : [],
   });
 }

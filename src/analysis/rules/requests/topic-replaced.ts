@@ -1,16 +1,20 @@
 import type { Rule } from '../../findings/rule.ts';
-import { replacementFinding, replacements } from './shared/replacements.ts';
+import { replacements } from '../../inference/requests/replacements.ts';
+import { failuresDuring, replacementFinding } from './shared/replacement-finding.ts';
 
 export const topicReplaced: Rule = {
   code: 'topic-replaced',
   docs: {
     title: 'Topic deleted and created again',
-    what: 'A topic was deleted and created again. The new topic has the same name, but none of the old records.',
+    what: 'A topic was deleted and created again, as the requests or a new topic id show. The new topic has none of the old records.',
     routineWhen: 'The topic is used only for tests.',
     action: "Ask whoever did it. The consumers' committed offsets are gone too, and the new topic may have different configs.",
   },
   *find(cluster) {
-    for (const replacement of replacements(cluster))
-      if (!replacement.wasTemporary) yield { ...replacementFinding(cluster, replacement), harm: { kind: 'records-lost', count: 1 } };
+    for (const replacement of replacements(cluster).filter(({ wasTemporary }) => !wasTemporary)) {
+      // A client that lists all topics also sees those that tests elsewhere create and delete.
+      const isOfConcern = replacement.deletion || replacement.topic.flows.length > 0 || failuresDuring(cluster, replacement).length > 0;
+      yield { ...replacementFinding(cluster, replacement), harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null };
+    }
   },
 };

@@ -1,0 +1,65 @@
+import { indexed } from '../../../base/collections.ts';
+import { elapsed, isAfter, leastElapsed, type Span } from '../../../origin/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Operation } from '../../entities/operations.ts';
+import { idChangesOf, type Topic } from '../../entities/topics.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { IdChange } from '../../model/topic-ids.ts';
+import { adjacentOperations, isTemporaryTopic } from './operations.ts';
+
+/** A topic was deleted, and then created again in the same cluster. Both happened within the span. */
+export interface Replacement extends Span {
+  readonly topic: Topic;
+  /** Absent if the capture lacks the request. */
+  readonly deletion: Operation | undefined;
+  readonly creation: Operation | undefined;
+  /** What shows the replacement if the capture lacks one of the two requests. */
+  readonly idChange?: Pick<IdChange, 'from' | 'to'>;
+  /** The client that deleted the old topic had created it, and no other host had used it, as in a test. */
+  readonly wasTemporary: boolean;
+}
+
+/** The requests that created and deleted each topic, in order of time. */
+export const creationsAndDeletions = derived((cluster) =>
+  indexed(
+    [...adjacentOperations(cluster).keys()].filter((each) => 'topic' in each),
+    ({ topic }) => topic,
+  ),
+);
+
+export const replacements = derived((cluster): Replacement[] => {
+  const requested = [...adjacentOperations(cluster)].flatMap(([deletion, { next: creation }]) => {
+    if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
+    const [first, last] = [deletion.origin.first, creation.origin.last];
+    return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(cluster, deletion) };
+  });
+  return [...requested, ...idChangesOf(cluster).flatMap((change) => unrequested(cluster, change.topic, change) ?? [])];
+});
+
+const byTopic = derived((cluster) => indexed(replacements(cluster), ({ topic }) => topic));
+
+/** The replacement of a topic that was under way at a time. */
+export function replacementAt(cluster: Cluster, topic: Topic, at: PacketPosition): Replacement | undefined {
+  return byTopic(cluster)
+    .get(topic)
+    ?.findLast(({ first, last }) => !isAfter(first, at) && !isAfter(at, last));
+}
+
+/** The replacement that a new id shows; null if the capture has both of its requests. */
+function unrequested(cluster: Cluster, topic: Topic, idChange: Pick<IdChange, 'from' | 'to'>): Replacement | null {
+  const { from, to } = idChange;
+  // A broker lists a deleted topic until it learns of the deletion.
+  const deletion = creationsAndDeletions(cluster)
+    .get(topic)
+    ?.findLast(
+      ({ kind, origin }) =>
+        kind === 'topic-deleted' && !(elapsed(origin.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, origin.first) > 0),
+    );
+  if (deletion && adjacentOperations(cluster).get(deletion)?.next?.kind === 'topic-created') return null;
+  const creation = creationsAndDeletions(cluster)
+    .get(topic)
+    ?.findLast(({ kind, origin }) => kind === 'topic-created' && isAfter(origin.last, from.last) && !isAfter(origin.first, to.last));
+  const wasTemporary = deletion !== undefined && isTemporaryTopic(cluster, deletion);
+  return { topic, deletion, creation, idChange, first: deletion?.origin.first ?? from.last, last: to.last, wasTemporary };
+}

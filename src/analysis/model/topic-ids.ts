@@ -1,0 +1,21 @@
+import { leastElapsed } from '../../origin/instants.ts';
+import type { Origin } from '../../origin/origin.ts';
+import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
+
+/** An exchange that listed a topic. It has no client, whose id would stay in memory for as long as the topic does. */
+export type Sighting = Pick<Origin, 'apiKey' | 'server' | 'first' | 'last'>;
+
+/** The name of a topic got a new id. A topic keeps its id for life (KIP-516), so it was deleted and created again. */
+export interface IdChange {
+  readonly topic: string;
+  /** The last exchange with the former id, and the first one with the new id. */
+  readonly from: Sighting;
+  readonly to: Sighting;
+  /** The former id came back for good. So the two ids were seen in the wrong order, or in two clusters with the same cluster id. */
+  isRefuted: boolean;
+}
+
+/** Whether an exchange with the former id may be from a broker that has not learned of the change yet. */
+export function mayLagBehind({ to }: IdChange, { last }: Sighting): boolean {
+  return !(leastElapsed(to.last, last) > PROPAGATION_MILLIS);
+}

@@ -1,0 +1,105 @@
+import { indexed } from '../../../../base/collections.ts';
+import type { ConfigChange } from '../../../../configs/facts.ts';
+import { valuesMessage } from '../../../../configs/wording.ts';
+import { type Message, message } from '../../../../contract/message.ts';
+import { compareTimes, elapsed, isAfter, spanOf } from '../../../../origin/instants.ts';
+import type { Origin } from '../../../../origin/origin.ts';
+import { PROPAGATION_MILLIS } from '../../../../origin/timings.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { type Failure, failuresOf } from '../../../entities/failures.ts';
+import { aboutResource, type Finding, type Sentences } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { operationFinding } from '../../../findings/wording/operations.ts';
+import { unknownTopicErrors } from '../../../inference/requests/blame.ts';
+import type { Replacement } from '../../../inference/requests/replacements.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+
+/** At most this many changed configs get a sentence of their own. */
+const MAX_DESCRIBED = 3;
+/** In a capture taken at a controller, these requests appear only inside Envelopes. */
+const replacingApis = apiKeysOf('DeleteTopics', 'CreateTopics', 'Envelope');
+
+const changesByTopic = derived(({ configs }) =>
+  indexed(
+    configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none'),
+    ({ resource }) => resource.name,
+  ),
+);
+
+/** The configs in which the new topic differs from the old one, or may differ because the old value is unknown. */
+export function changedConfigs(cluster: Cluster, { topic, creation }: Replacement): ConfigChange[] {
+  const all = changesByTopic(cluster).get(topic.name) ?? [];
+  return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.first, creation.origin.first) === 0);
+}
+
+const unknownTopicFailures = derived((cluster) =>
+  indexed(
+    failuresOf(cluster).filter(({ code }) => unknownTopicErrors.has(code)),
+    ({ topic }) => topic,
+  ),
+);
+
+/** The requests that failed because the topic was gone. */
+export function failuresDuring(cluster: Cluster, { topic, first, last }: Replacement): Failure[] {
+  const all = unknownTopicFailures(cluster).get(topic) ?? [];
+  return all.filter((each) => isAfter(each.last, first) && !(elapsed(last, each.first) > PROPAGATION_MILLIS));
+}
+
+export function replacementFinding(cluster: Cluster, replacement: Replacement): Finding {
+  const { topic, deletion, creation, idChange, first, last } = replacement;
+  const changes = changedConfigs(cluster, replacement);
+  const undescribed = changes.slice(MAX_DESCRIBED).filter(({ effect }) => effect === 'changed').map(({ key }) => say.configKey(key));
+  const failures = failuresDuring(cluster, replacement);
+  const ofDeletion = deletion && operationFinding(cluster, [deletion]);
+  return {
+    // The topic was gone by the first error.
+    ...(ofDeletion ?? { ...aboutResource(topic), count: 1, first: failures.length > 0 ? spanOf(failures).first : first, last }),
+    title: message`${say.topic(topic)} was deleted and created again`,
+    text: [
+      ...whoDidIt(replacement),
+      message`the records of the old topic are gone`,
+      ...changes
+        .slice(0, MAX_DESCRIBED)
+        .map((change) => message`in the new topic, ${say.configKey(change.key)} ${change.effect === 'changed' ? 'went' : 'was set'}${valuesMessage(change)}`),
+      undescribed.length > 0 && message`the new topic also differs in ${say.listed(undescribed)}`,
+    ],
+    about: {
+      topics: [topic],
+      clients: [deletion, creation].flatMap((each) => each?.origin.client ?? []),
+      configKeys: changes.map(({ key }) => key),
+    },
+    until: last,
+    subjects: [...(ofDeletion?.subjects ?? [topic]), replacement, ...failures],
+    ...(idChange && !deletion && { proof: idChange.to.first }),
+    evidence: idChange
+      ? {
+          view: 'lines',
+          apis: new Set([...replacingApis, idChange.from.apiKey, idChange.to.apiKey]),
+          resource: topic,
+          since: idChange.from.first,
+        }
+      : { view: 'lines', apis: replacingApis, resource: topic },
+  };
+}
+
+function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
+  const [deleter, creator] = [deletion?.origin, creation?.origin];
+  const deleted = deleter && message`${say.actor(deleter)} deleted ${say.topic(topic)}`;
+  if (deleted && creator) {
+    const delay = say.duration(elapsed(deleter.first, creator.first));
+    return [message`${deleted}, and ${creatorMessage(deleter, creator)}created it again ${delay} later`];
+  }
+  return [
+    deleted,
+    creator && message`${say.actor(creator)} created ${say.topic(topic)}`,
+    message`brokers listed ${say.topic(topic)} first with one topic id and then with another`,
+    message`the capture does not show who ${deleter ? 'created it again' : creator ? 'deleted it' : 'deleted and created it'}`,
+  ];
+}
+
+/** Who created the topic again, with a trailing space; nothing if the deleter did. */
+function creatorMessage(deleter: Origin, creator: Origin): Message {
+  if (creator.client === deleter.client && creator.principal === deleter.principal) return [];
+  const hasSameId = creator.client !== deleter.client && creator.client.id === deleter.client.id;
+  return message`${say.actor(creator)}${hasSameId ? ', from another host,' : ''} `;
+}
