@@ -1,3 +1,4 @@
+import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { describePages, describeRows } from '../analysis/queries/describe/describe.ts';
 import type { PageStyle } from '../analysis/queries/describe/page-facts.ts';
@@ -92,11 +93,11 @@ export function describeAnswer(
     ...(hasReplicas && { namesTopics: true }),
     subject: choice.filter,
     rows(record) {
-      pass.observer.finish(record);
+      withInferredNodeIds(pass.observer.finish(record));
       return describeRows(query, choice);
     },
     pages(record, style) {
-      pass.observer.finish(record);
+      withInferredNodeIds(pass.observer.finish(record));
       return describePages(query, choice, style);
     },
   };

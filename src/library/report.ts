@@ -1,3 +1,4 @@
+import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { Activity } from '../analysis/model/activity.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
@@ -84,7 +85,7 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Reader
     { ...allCountReaders, requests: [...allCountReaders.requests, ...ofMatches] },
   );
   const record = await read({ ...pass, filter, observer, report, namesTopics: true });
-  const cluster = observer.finish(record);
+  const cluster = withInferredNodeIds(observer.finish(record));
   const { steps, stepsNote } = pageSteps(tracer, cluster);
   const overview = {
     ...overviewOf(cluster, activity, { captures, scope, show: showOf(source) }),
@@ -103,7 +104,7 @@ async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord
   const details = new Details(scope.cluster);
   const { observer } = analysisPass(scope, [...allReaders, ...everySubjectReaders(details, scope)], allCountReaders);
   if (!(await source.readAgain({ observer, namesTopics: true }))) return [];
-  observer.finish(record);
+  withInferredNodeIds(observer.finish(record));
   return pagesOf(source, scope, details, record, overview);
 }
 

@@ -1,3 +1,4 @@
+import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { hiddenProblems } from '../analysis/queries/findings.ts';
 import { summaryRows } from '../analysis/queries/summary.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
@@ -36,6 +37,11 @@ export function summaryAnswer(
     ...pass,
     hiddenProblems: () => hiddenProblems(scope),
     rows: (record) =>
-      summaryRows(pass.observer.finish(record), record, { packets: new PacketNames(captures), showSecrets, scope, foldsFindings }),
+      summaryRows(withInferredNodeIds(pass.observer.finish(record)), record, {
+        packets: new PacketNames(captures),
+        showSecrets,
+        scope,
+        foldsFindings,
+      }),
   };
 }

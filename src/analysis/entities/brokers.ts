@@ -9,7 +9,6 @@
 
 import { indexed, interned } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
-import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { serverAt } from './servers.ts';
 
@@ -20,18 +19,34 @@ export interface Broker {
   readonly clusterId: string | null;
   /** The listeners that it advertises by address, then its other listeners in the capture. Empty if only its node id is known. */
   readonly servers: readonly Server[];
+  /** All its listeners that the capture shows are those of a KRaft controller. */
+  readonly isController: boolean;
 }
 
+const inferredNodeIds = derived(() => new Map<Server, number>());
+
+/** Begins the query anew, with node ids that inference has found for some servers. */
+export function identifyServers(cluster: Cluster, nodeIds: ReadonlyMap<Server, number>): void {
+  cluster.capture = { ...cluster.capture };
+  for (const [server, nodeId] of nodeIds) inferredNodeIds(cluster).set(server, nodeId);
+}
+
+function nodeIdAt(cluster: Cluster, server: Server): number | null {
+  return cluster.brokers.nodeAt(server) ?? inferredNodeIds(cluster).get(server) ?? null;
+}
+
+function newBroker(cluster: Cluster, nodeId: number | null, clusterId: string | null, servers: readonly Server[]): Broker {
+  return { nodeId, clusterId, servers, isController: isController(cluster, { servers }) };
+}
+
+/** By cluster id and node id. */
 const nodes = derived((cluster) => {
   const advertised = Array.from(cluster.brokers.addresses(), (address) => serverAt(cluster, address));
-  const all = new Map<string, Broker & { readonly servers: Server[] }>();
-  for (const server of new Set([...advertised, ...cluster.directory.all()])) {
-    const [nodeId, clusterId] = [cluster.brokers.nodeAt(server), clusterIdOf(cluster, server)];
-    if (nodeId === null) continue;
-    const broker = all.get(`${nodeId} ${clusterId}`) ?? { nodeId, clusterId, servers: [] };
-    broker.servers.push(server);
-    all.set(`${nodeId} ${clusterId}`, broker);
-  }
+  const servers = new Set([...advertised, ...cluster.directory.all(), ...inferredNodeIds(cluster).keys()]);
+  const all = new Map<string | null, Map<number, Broker>>();
+  for (const [clusterId, ofCluster] of indexed(servers, (server) => clusterIdOf(cluster, server)))
+    for (const [nodeId, own] of indexed(ofCluster, (server) => nodeIdAt(cluster, server)))
+      if (nodeId !== null) interned(all, clusterId, () => new Map()).set(nodeId, newBroker(cluster, nodeId, clusterId, own));
   return all;
 });
 
@@ -40,15 +55,16 @@ const byServer = derived(() => new Map<Server, Broker>());
 /** The broker behind a server. */
 export function brokerAt(cluster: Cluster, server: Server): Broker {
   return interned(byServer(cluster), server, () => {
-    const nodeId = cluster.brokers.nodeAt(server);
-    return nodeId === null ? { nodeId, clusterId: clusterIdOf(cluster, server), servers: [server] } : brokerWithId(cluster, nodeId, server);
+    const nodeId = nodeIdAt(cluster, server);
+    return nodeId === null ? newBroker(cluster, null, clusterIdOf(cluster, server), [server]) : brokerWithId(cluster, nodeId, server);
   });
 }
 
 /** The broker with a node id, in the cluster of the server that mentioned it. */
 export function brokerWithId(cluster: Cluster, nodeId: number, seenAt: Server): Broker {
   const clusterId = clusterIdOf(cluster, seenAt);
-  return interned(nodes(cluster), `${nodeId} ${clusterId}`, () => ({ nodeId, clusterId, servers: [] }));
+  const byId = interned(nodes(cluster), clusterId, () => new Map<number, Broker>());
+  return interned(byId, nodeId, () => newBroker(cluster, nodeId, clusterId, []));
 }
 
 /** The addresses that one Metadata response advertised for several brokers. */
@@ -109,7 +125,6 @@ export function clusterIdOf(cluster: Cluster, server: Server): string | null {
 
 /** Whether all the listeners of a node that the capture shows are those of a KRaft controller. */
 export function isController(cluster: Cluster, { servers }: Pick<Broker, 'servers'>): boolean {
-  const isOfController = (server: Server) =>
-    cluster.brokers.isListedAsController(server) || [...controllerApis].some((key) => cluster.servers.states.get(server)?.apis.has(key));
+  const isOfController = (server: Server) => cluster.brokers.isListedAsController(server) || cluster.servers.of(server).isController;
   return servers.length > 0 && servers.every(isOfController);
 }

@@ -1,4 +1,4 @@
-import { compareTimes, elapsed, isAfter } from '../../origin/instants.ts';
+import { compareTimes, elapsed, isAfter, leastElapsed } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type LeaderSign, type Service, STALE_MILLIS } from '../model/leader-signs.ts';
@@ -24,9 +24,11 @@ export function leaderStates(cluster: Cluster, listed: readonly ListedState[], s
   let highestEpoch = -1;
 
   const replaces = (current: LeaderState, { leader, leaderEpoch, since, sign }: LeaderState): boolean => {
+    // The epoch tells the order, whatever the clocks say.
+    if (leaderEpoch >= 0 && leaderEpoch < highestEpoch && leader !== current.leader) return false;
     if (sign === undefined && current.sign === undefined) return true;
     if (leaderEpoch >= 0) return leaderEpoch > highestEpoch || (sign === undefined && leader === current.leader);
-    if (sign === undefined) return leader === current.leader || !(elapsed(current.since, since) < STALE_MILLIS);
+    if (sign === undefined) return leader === current.leader || !(leastElapsed(current.since, since) < STALE_MILLIS);
     if (leader === current.leader) return false;
     if (sign.kind === 'named') return true;
     const isStillLeading = [epochSeen.get(current.leaderEpoch), servedUntil.get(current.leader)].some(
@@ -53,7 +55,7 @@ export function leaderStates(cluster: Cluster, listed: readonly ListedState[], s
  * requests with acks=1 that had queued up.
  */
 function mayBeUnaware({ kind, first, last }: Service, current: LeaderState): boolean {
-  return elapsed(kind === 'acks=1' ? first.last : current.since, last) < STALE_MILLIS;
+  return leastElapsed(kind === 'acks=1' ? first.last : current.since, last) < STALE_MILLIS;
 }
 
 /** Whether the server only responded late to requests that had queued up, as after a freeze that began before the capture. */

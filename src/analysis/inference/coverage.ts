@@ -64,6 +64,17 @@ export function capturedUntil(cluster: Cluster, server: Server): Instant | null 
   return capturedSpans(cluster).get(server)?.last ?? cluster.capture.end;
 }
 
+/** Until when a request is known to have had no response. Only its own capture counts, since a simultaneous one may have another clock. */
+export function pendingUntil(cluster: Cluster, { server, first }: Origin): Instant | null {
+  const ownEnd = cluster.connections.captureSpans[first.capture]?.last;
+  return (ownEnd && ifWithinAnother(cluster, ownEnd)) ?? capturedUntil(cluster, server);
+}
+
+/** The start or end of a capture, if another capture was running at that time. */
+function ifWithinAnother({ connections }: Cluster, at: PacketPosition): PacketPosition | null {
+  return connections.captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
+}
+
 /**
  * Whether the capture lost any packets. A gap is only revealed by a later packet, so in such a capture the last packets of a connection may
  * be missing unnoticed.
@@ -113,13 +124,11 @@ const uncapturedPeriods = derived((cluster) => {
  */
 const capturedSpans = derived((cluster) => {
   const { captureSpans } = cluster.connections;
-  const ifWithinAnother = (at: PacketPosition) =>
-    captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
   const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
   for (const [server, connections] of indexed(tcpConnections(cluster), (each) => each.server)) {
     const seen = spanOf(connections);
     const { first, last } = spanOf([seen, captureSpans[seen.first.capture] ?? seen, captureSpans[seen.last.capture] ?? seen]);
-    spans.set(server, { first: ifWithinAnother(first), last: ifWithinAnother(last) });
+    spans.set(server, { first: ifWithinAnother(cluster, first), last: ifWithinAnother(cluster, last) });
   }
   return spans;
 });

@@ -52,6 +52,8 @@ export interface LateResponse {
   /** The server's processing time: without the wait that the request allowed, and without the time queued behind earlier requests. */
   readonly millis: number;
   readonly needsIsr: boolean;
+  /** The response's last packet, or its first if it was cut short. */
+  readonly until: PacketPosition;
 }
 
 /** An exchange that may make one side close the connection: a Produce with acks=0, or a response that may be too large for the client. */

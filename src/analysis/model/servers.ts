@@ -3,7 +3,7 @@ import { elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { controllerApis, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { originText } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
@@ -18,6 +18,10 @@ export interface ServerState {
   readonly server: Server;
   /** The APIs to which it responded. */
   readonly apis: Set<number>;
+  /** It responded to a request that only KRaft controllers handle. */
+  isController: boolean;
+  /** When it last accepted a broker's heartbeat, which only the active controller does. */
+  lastHeartbeat: PacketPosition | null;
   isPlaintext: boolean;
   servesWithoutLogin: boolean;
   lastResponse: PacketPosition | null;
@@ -82,6 +86,8 @@ export class Servers extends PerClusterStore {
    * (`start`).
    */
   readonly announcements = this.list<Announcement>('starts and shutdowns', MAX_SUMMARY_ROWS);
+  /** Times at which a controller accepted a heartbeat for the first time, or for the first time after a pause. */
+  readonly activations = this.list<{ readonly server: Server; readonly at: PacketPosition }>('changes of the controller', MAX_SUMMARY_ROWS);
   readonly offlineLogDirs = this.map<string, OfflineLogDir>(
     'log directories',
     MAX_BROKER_ADDRESSES,
@@ -107,6 +113,7 @@ export class Servers extends PerClusterStore {
     if (pause >= SILENCE_MILLIS) this.#silences.push(silenceOf(state, at));
     if (pause > 0) state.lastResponse = at;
     if (apiKey === PRODUCE) state.lastProduce = at;
+    if (controllerApis.has(apiKey)) state.isController = true;
     state.apis.add(apiKey);
     return state;
   }
@@ -116,6 +123,12 @@ export class Servers extends PerClusterStore {
     if (elapsed(state.lastRedirect, last) < SILENCE_MILLIS) return;
     state.lastRedirect = last;
     this.redirects.push({ server, at: last });
+  }
+
+  acceptedHeartbeat({ server, last }: Origin): void {
+    const state = this.ensure(server);
+    if (state.lastHeartbeat === null || elapsed(state.lastHeartbeat, last) >= SILENCE_MILLIS) this.activations.push({ server, at: last });
+    state.lastHeartbeat = last;
   }
 
   logDirDescribed(origin: Origin, path: string, isOffline: boolean): void {
@@ -155,6 +168,8 @@ function newState(server: Server): ServerState {
   return {
     server,
     apis: new Set(),
+    isController: false,
+    lastHeartbeat: null,
     isPlaintext: false,
     servesWithoutLogin: false,
     lastResponse: null,

@@ -5,6 +5,10 @@ import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
 /** An exchange that listed a topic. It has no client, whose id would stay in memory for as long as the topic does. */
 export type Sighting = Pick<Origin, 'apiKey' | 'server' | 'first' | 'last'>;
 
+export function sightingOf({ apiKey, server, first, last }: Origin): Sighting {
+  return { apiKey, server, first, last };
+}
+
 /** The name of a topic got a new id. A topic keeps its id for life (KIP-516), so it was deleted and created again. */
 export interface IdChange {
   readonly topic: string;

@@ -80,7 +80,8 @@ export const connections: Reader = {
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;
     const { allowedMillis, needsIsr } = allowedWaitOf(origin.apiKey, exchange);
-    if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr });
+    const until = response.last ?? response.first;
+    if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr, until });
   },
 
   Produce({ origin, requestOutline: request, session, decoded }, cluster) {

@@ -2,6 +2,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { sightingOf } from '../model/topic-ids.ts';
 import { batchesOf } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
@@ -44,6 +45,8 @@ function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }:
   }
   if (changed?.inControlledShutdown === IN_CONTROLLED_SHUTDOWN)
     servers.announcements.push({ kind: 'shutdown', nodeId: changed.brokerId, server, at });
+  const created = as('TopicRecord');
+  if (created) topics.named(created.topicId, created.name, sightingOf(origin));
   const change = as('PartitionRecord') ?? as('PartitionChangeRecord');
   if (change === null) return;
   // A change has only the fields that changed, and the leader epoch grows with each new leader (`PartitionRegistration.merge`).

@@ -5,7 +5,7 @@ import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import { endpointOf, type Listener } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Sighting } from '../model/topic-ids.ts';
+import { sightingOf } from '../model/topic-ids.ts';
 import { NO_ID, type PartitionState, type Topics } from '../model/topics.ts';
 import { type Listing, provenState } from './listed-partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -64,10 +64,6 @@ export const names: Reader = {
 function nameTopics(listed: Iterable<{ topicId?: string; name?: string | null }> | undefined, origin: Origin, topics: Topics): void {
   const seen = sightingOf(origin);
   for (const { topicId, name = null } of listed ?? []) topics.named(topicId, name, seen);
-}
-
-function sightingOf({ apiKey, server, first, last }: Origin): Sighting {
-  return { apiKey, server, first, last };
 }
 
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */

@@ -18,11 +18,15 @@ export const replication: Reader = {
     const nodeId = followerOf(exchange);
     if (nodeId < 0) return;
     origin.client.nodeId = nodeId;
-    if (decoded.isOfMetadataLog) return;
+    if (decoded.isOfMetadataLog) {
+      cluster.servers.ensure(origin.server).isController = true;
+      return;
+    }
     checkLeader(origin, responseOutline, cluster);
     readServed(origin, responseOutline, 'follower', cluster);
   },
   BrokerHeartbeat({ origin, request, response }, cluster) {
+    if (response?.errorCode === 0) cluster.servers.acceptedHeartbeat(origin);
     if (request?.wantShutDown) announce(response?.shouldShutDown ? 'handed-over' : 'shutdown', request.brokerId, origin, cluster);
   },
   ControlledShutdown({ origin, request, response }, cluster) {

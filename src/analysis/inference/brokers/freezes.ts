@@ -1,11 +1,14 @@
 import { indexed, lastWhere, unique } from '../../../base/collections.ts';
 import { elapsed, leastElapsed, spanOf } from '../../../origin/instants.ts';
+import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
 import { wouldShow, wouldShowClosing, wouldShowResponse } from '../coverage.ts';
 import { isrExits } from './isr.ts';
+import { leaderMoves } from './leader-moves.ts';
 import { type Wait, waits } from './waits.ts';
 
 /** A period in which a listener sent no response at all, although requests were waiting. */
@@ -24,7 +27,7 @@ export const coveredWaits = derived((cluster) =>
 );
 
 /**
- * Finds the freezes of all listeners. A freeze is proven only if several connections wait or the broker leaves an ISR, and at least one
+ * Finds the freezes of all listeners. A freeze is proven only if several connections wait or the broker is fenced, and at least one
  * request needs no other broker: a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
  */
 export function* freezes(cluster: Cluster): Generator<Freeze> {
@@ -48,12 +51,24 @@ export function* freezes(cluster: Cluster): Generator<Freeze> {
         (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
         (silence.from === null && isrExits(cluster, server, first, silence.to).length > 0);
       const areSeveral = unique(waiting, ({ origin }) => origin.endpoint).length > 1;
-      // A follower has one connection to its leader. The controller confirms what that shows, by removing the broker from an ISR.
-      const wasRemoved = isrExits(cluster, server, first, silence.to).some(
-        ({ since }) => leastElapsed(first, since) >= SILENCE_MILLIS && elapsed(since, silence.to) > 0,
-      );
       const isCovered = silence.from === null || silence.to === null || wouldShow(cluster, { server }, first, silence.to);
-      yield { ...silence, first, isProven: isSure && isAtFault && (areSeveral || wasRemoved) && isCovered };
+      yield {
+        ...silence,
+        first,
+        isProven: isSure && isAtFault && isCovered && (areSeveral || wasFenced(cluster, server, first, silence.to)),
+      };
     }
   }
+}
+
+const movesByOldLeader = derived((cluster) => indexed(leaderMoves(cluster), ({ oldLeader }) => oldLeader));
+
+/**
+ * Whether a broker lost a leadership or left an ISR well into a silence, as it does when its heartbeats stop. That confirms what a single
+ * connection shows, such as that of a follower in a capture at another broker.
+ */
+function wasFenced(cluster: Cluster, server: Server, first: PacketPosition, to: PacketPosition | null): boolean {
+  const moves = movesByOldLeader(cluster).get(brokerAt(cluster, server)) ?? [];
+  const times = [...moves.map((move) => move.first), ...isrExits(cluster, server, first, to).map(({ since }) => since)];
+  return times.some((at) => leastElapsed(first, at) >= SILENCE_MILLIS && elapsed(at, to) > 0);
 }

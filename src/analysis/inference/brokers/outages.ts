@@ -4,7 +4,7 @@ import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin
 import type { Server } from '../../../origin/server.ts';
 import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { type Broker, brokerAt, brokerWithId, clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, brokerWithId, clusterIdOf, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -31,6 +31,7 @@ import { type Wait, waits } from './waits.ts';
 // |   - none of these: the connections may have been idle                     | unproven             |                  |
 // | A listener sends no response for 4 s, while                               |                      | freezes.ts       |
 // |   - several connections wait, one for something that needs no follower    | unresponsive         |                  |
+// |   - only one connection waits for such a request, but it is fenced        | unresponsive         |                  |
 // |   - only one connection waits, or only requests that need the whole ISR   | unproven             |                  |
 // |   - it can't be decoded, as under TLS (silent-servers.ts judges by TCP)   | unproven             | signs()          |
 // | A broker asks the controller for a controlled shutdown                    | shutdown             | addShutdowns     |
@@ -203,7 +204,9 @@ function inferNodeId(cluster: Cluster, outage: Outage, all: Intervals<Outage>): 
   const suspects = silent.length > 0 ? silent : outOfSyncPeriodsWithin(cluster, seenAt, interval(first, back, EARLY_MILLIS));
   const [nodeId, ...others] = new Set(suspects.map((each) => each.nodeId));
   if (nodeId === undefined || others.length > 0) return null;
-  return (brokerWithId(cluster, nodeId, seenAt).servers[0] ?? seenAt).host === seenAt.host ? nodeId : null;
+  const [known] = brokerWithId(cluster, nodeId, seenAt).servers;
+  // A controller has no replicas, unless it is a broker too.
+  return (known === undefined ? !isController(cluster, outage) : known.host === seenAt.host) ? nodeId : null;
 }
 
 /**

@@ -8,11 +8,11 @@ import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { isClosed, type LateResponse } from '../../model/connections.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import { capturedUntil } from '../coverage.ts';
+import { pendingUntil } from '../coverage.ts';
 import { faultBehind, type PathFault } from '../network/path-faults.ts';
 
 /** A client's wait for a response, not counting the time that the request allowed the broker to wait. */
-export interface Wait extends LateResponse {
+export interface Wait extends Omit<LateResponse, 'until'> {
   readonly broker: Broker;
   readonly outcome: 'late' | 'given-up' | 'overdue';
   readonly until: Instant | null;
@@ -38,7 +38,7 @@ function allWaits(cluster: Cluster): Wait[] {
     const connection = connectionOf(cluster, origin);
     const isGivenUp = isClosed(reason) && connection?.endedBy === 'client';
     if (!isSentWhole || !(isGivenUp || reason === 'capture-ended')) return [];
-    const until = isGivenUp ? connection.ended : capturedUntil(cluster, origin.server);
+    const until = isGivenUp ? connection.ended : pendingUntil(cluster, origin);
     // A broker processes one request per connection at a time (`SocketServer`), so the time behind an earlier request doesn't count.
     const queuedMillis = Math.max(
       0,
@@ -53,7 +53,7 @@ function allWaits(cluster: Cluster): Wait[] {
   const answered = late
     .all()
     .filter(({ origin, millis }) => millis > 2 * mutedMillis(cluster, origin))
-    .map((each): Wait => ({ ...each, broker: brokerAt(cluster, each.origin.server), outcome: 'late', until: each.origin.last }));
+    .map((each): Wait => ({ ...each, broker: brokerAt(cluster, each.origin.server), outcome: 'late' }));
   return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
 }
 

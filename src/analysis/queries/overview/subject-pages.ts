@@ -4,8 +4,10 @@ import type { DescribePage } from '../../../contract/description.ts';
 import type { Message } from '../../../contract/message.ts';
 import type { Overview, PageContent, SubjectKey, SubjectPage } from '../../../contract/overview.ts';
 import { MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../../limits.ts';
-import { brokerAt } from '../../entities/brokers.ts';
+import { type Broker, brokerAt } from '../../entities/brokers.ts';
+import { tcpConnections } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
+import { derived } from '../../model/cluster.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
 import { unseenCaveats } from '../describe/coverage.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
@@ -67,6 +69,17 @@ function tabledSubjects({ topics, clients, brokers }: Overview): SubjectKey[] {
   return keysOf([...topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]), ...clients, ...brokers]);
 }
 
+const reachedServers = derived(
+  (cluster) => new Set(tcpConnections(cluster).flatMap(({ server, answer }) => (answer === 'accepted' ? server : []))),
+);
+
+/** An address that accepted no connection and that no broker is known to advertise may be a stale bootstrap address. */
+function serverLabel({ cluster }: PageFacts, labels: Labels, broker: Broker): Label {
+  const { name, subject } = labels.brokerLabel(broker);
+  const wasReached = broker.servers.some((server) => reachedServers(cluster).has(server) || cluster.servers.states.has(server));
+  return { name: broker.nodeId === null && !wasReached ? `${name} (unreachable, not a known broker)` : name, subject };
+}
+
 /** A host has a page if it has clients without an id, or if a finding names it. */
 function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
   const { cluster, flows, usages } = facts;
@@ -83,7 +96,7 @@ function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySe
   const weightOf = (subjects: readonly unknown[]) => sumOf(subjects, (subject) => weights.get(subject) ?? 0);
   return [
     brokers.map((broker) => ({
-      label: labels.brokerLabel(broker),
+      label: serverLabel(facts, labels, broker),
       aliases: [
         labels.brokerLabel({ ...broker, clusterId: null }).subject,
         ...broker.servers.map(({ address }): SubjectKey => `broker ${labels.text(say.endpoint(address))}`),

@@ -30,7 +30,7 @@ export const brokerStopped: Rule = {
   },
   *find(cluster) {
     for (const outage of outages(cluster).filter(({ kind }) => kind !== 'unresponsive')) {
-      const { broker, listener, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
+      const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
       const closed = outage.stops.flatMap((stop) => stop.closed);
       const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
       const isHarmless = mayHaveFailedOver(cluster, outage, failed);
@@ -42,10 +42,11 @@ export const brokerStopped: Rule = {
         ...account,
         text: [
           ...text,
+          succession,
           delay?.effect ?? (!isHarmless && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
           outage.back === null
-            ? isGone && message`the broker was not seen again`
-            : message`the broker was back within ${say.duration(millis)}`,
+            ? isGone && message`${theNode} was not seen again`
+            : message`${theNode} was back within ${say.duration(millis)}`,
           lost > 0 && message`the log lost ${say.counted(lost, 'record')} that this broker had acknowledged`,
         ],
         count: closed.length || 1,
@@ -106,6 +107,8 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
       text: [closedAll, message`its address serves several TLS server names, and the capture does not show what is behind it`],
     };
   }
+  // A controller has no leaderships to hand over, so its listener closes in the same way whatever stopped it.
+  if (brokerOf(cluster, outage).isController) return { title: message`${broker} stopped`, text: [closedAll] };
   if (stops.some(({ isAbrupt }) => isAbrupt)) {
     return { title: message`${broker} stopped abruptly`, text: [closedAll, message`it stopped with no sign of a controlled shutdown`] };
   }

@@ -37,7 +37,7 @@ export const brokerUnresponsive: Rule = {
 };
 
 function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
-  const { broker, listener, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
+  const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
   const { seenAt, back } = outage;
   const time = back === null ? message`for the last ${say.duration(millis)} of the capture` : message`for ${say.duration(millis)}`;
   const common = { ...fields, count: 1, harm: { kind: 'blocked', clients: clientCount, millis } } as const;
@@ -58,10 +58,11 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
       message`${listener} ${isUnclear ? 'was not heard from' : 'responded to nothing'} ${time}, although requests were waiting`,
       isUnclear && NO_TCP_EVIDENCE,
       delay?.effect,
-      back && message`then the broker recovered`,
+      succession,
+      back && message`then ${theNode} recovered`,
     ],
     // A shared address is that of a proxy, whose connection to the broker the capture doesn't show.
-    probableCause: isWhole && !isUnclear && !seenAt.isShared && message`the broker was frozen`,
+    probableCause: isWhole && !isUnclear && !seenAt.isShared && message`${theNode} was frozen`,
     evidence: { view: 'trace', server: seenAt },
   };
 }

@@ -1,11 +1,13 @@
 import { unique } from '../../../../base/collections.ts';
-import { message } from '../../../../contract/message.ts';
+import { message, plain } from '../../../../contract/message.ts';
 import { elapsed } from '../../../../origin/instants.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { latestRequest } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -29,8 +31,14 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
     outage.kind === 'shutdown'
       ? []
       : consumedTopics(cluster).filter((topic) => topic.clusterId === broker.clusterId && mayHost(outage, topic));
+  const successor = successorOf(cluster, outage);
   return {
     broker: say.broker(broker),
+    /** `the broker` or `the controller`. */
+    theNode: plain(broker.isController ? 'the controller' : 'the broker'),
+    succession:
+      successor &&
+      message`it was the active controller, and ${say.broker(brokerAt(cluster, successor.server))} had taken over ${say.duration(elapsed(first, successor.at))} later`,
     /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
     clientCount: countClients([...waits.map(({ origin }) => origin), ...cutOff]),

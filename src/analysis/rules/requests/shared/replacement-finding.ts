@@ -48,7 +48,10 @@ export function failuresDuring(cluster: Cluster, { topic, first, last }: Replace
 export function replacementFinding(cluster: Cluster, replacement: Replacement): Finding {
   const { topic, deletion, creation, idChange, first, last } = replacement;
   const changes = changedConfigs(cluster, replacement);
-  const undescribed = changes.slice(MAX_DESCRIBED).filter(({ effect }) => effect === 'changed').map(({ key }) => say.configKey(key));
+  const undescribed = changes
+    .slice(MAX_DESCRIBED)
+    .filter(({ effect }) => effect === 'changed')
+    .map(({ key }) => say.configKey(key));
   const failures = failuresDuring(cluster, replacement);
   const ofDeletion = deletion && operationFinding(cluster, [deletion]);
   return {
@@ -60,7 +63,10 @@ export function replacementFinding(cluster: Cluster, replacement: Replacement): 
       message`the records of the old topic are gone`,
       ...changes
         .slice(0, MAX_DESCRIBED)
-        .map((change) => message`in the new topic, ${say.configKey(change.key)} ${change.effect === 'changed' ? 'went' : 'was set'}${valuesMessage(change)}`),
+        .map(
+          (change) =>
+            message`in the new topic, ${say.configKey(change.key)} ${change.effect === 'changed' ? 'went' : 'was set'}${valuesMessage(change)}`,
+        ),
       undescribed.length > 0 && message`the new topic also differs in ${say.listed(undescribed)}`,
     ],
     about: {
@@ -92,7 +98,7 @@ function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
   return [
     deleted,
     creator && message`${say.actor(creator)} created ${say.topic(topic)}`,
-    message`brokers listed ${say.topic(topic)} first with one topic id and then with another`,
+    message`the id of ${say.topic(topic)} changed, so it is a new topic with the same name`,
     message`the capture does not show who ${deleter ? 'created it again' : creator ? 'deleted it' : 'deleted and created it'}`,
   ];
 }
