@@ -2,7 +2,6 @@ import { unique } from '../../../../base/collections.ts';
 import { message, plain } from '../../../../contract/message.ts';
 import { elapsed } from '../../../../origin/instants.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
-import { brokerAt } from '../../../entities/brokers.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { latestRequest } from '../../../findings/rule.ts';
@@ -38,7 +37,7 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
     theNode: plain(broker.isController ? 'the controller' : 'the broker'),
     succession:
       successor &&
-      message`it was the active controller, and ${say.broker(brokerAt(cluster, successor.server))} had taken over ${say.duration(elapsed(first, successor.at))} later`,
+      message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${say.duration(elapsed(first, successor.at))} later`,
     /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
     clientCount: countClients([...waits.map(({ origin }) => origin), ...cutOff]),
