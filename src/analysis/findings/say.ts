@@ -173,14 +173,16 @@ export function group({ id }: Pick<Group, 'id'>): Message {
 }
 
 /** `broker 3`; `broker 10.0.0.3:9092` where its node id isn't known. */
-export function broker({ nodeId, servers }: Broker): Message {
-  return message`broker ${nodeId === null ? listed(servers.map(server)) : node(nodeId)}`;
+export function broker({ nodeId, servers, isController }: Broker): Message {
+  return message`${isController ? 'controller' : 'broker'} ${nodeId === null ? listed(servers.map(server)) : node(nodeId)}`;
 }
 
-/** `broker 1`, `brokers 1 and 2` */
+/** `broker 1`, `brokers 1 and 2`; `nodes 1 and 9` if only some are controllers. */
 export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
   const each = [...new Set(all)].sort((one, other) => (one.nodeId ?? Number.MAX_VALUE) - (other.nodeId ?? Number.MAX_VALUE));
-  return message`${plural(each.length, 'broker')} ${listed(
+  const controllers = each.filter(({ isController }) => isController).length;
+  const noun = controllers === 0 ? 'broker' : controllers === each.length ? 'controller' : 'node';
+  return message`${plural(each.length, noun)} ${listed(
     each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])),
     most,
   )}`;
@@ -191,9 +193,10 @@ export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
  * titles, omits the address if the node id is known.
  */
 export function listener(cluster: Cluster, at: Server, form: 'full' | 'short' = 'full'): Message {
-  const { nodeId } = brokerAt(cluster, at);
-  if (nodeId === null) return message`${cluster.servers.states.get(at)?.lastResponse ? 'broker' : 'server'} ${server(at)}`;
-  return message`broker ${node(nodeId)}${form === 'full' ? message` (${server(at)})` : ''}`;
+  const { nodeId, isController } = brokerAt(cluster, at);
+  const noun = isController ? 'controller' : 'broker';
+  if (nodeId === null) return message`${cluster.servers.states.get(at)?.lastResponse ? noun : 'server'} ${server(at)}`;
+  return message`${noun} ${node(nodeId)}${form === 'full' ? message` (${server(at)})` : ''}`;
 }
 
 /** `once`, `24 times` */

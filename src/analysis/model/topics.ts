@@ -258,9 +258,9 @@ export class Topics extends PerClusterStore {
   #startOver(known: KnownTopic, formerId: string, id: string, to: Sighting): void {
     const reversed = this.#byFormerId.get(id);
     if (reversed !== undefined) reversed.isRefuted = true;
-    else if (known.idSeen !== null) {
-      const change = { topic: known.topic, from: known.idSeen, to, isRefuted: false };
-      this.idChanges.push(change);
+    if (known.idSeen !== null) {
+      const change = { topic: known.topic, from: known.idSeen, to, isRefuted: reversed !== undefined };
+      if (!change.isRefuted) this.idChanges.push(change);
       this.#byFormerId.set(formerId, change);
     }
     known.highestCount = null;

@@ -36,6 +36,8 @@ test('the leader epochs of a topic that was created again start over', async (t)
     changed(ordersMetadata(at, { leaderId, leaderEpoch }), { topicId: idOf('new') });
   t.deepEqual(await texts(connectionFrom('ui', [ordersMetadata(0, { leaderEpoch: 7 }), again(5, 2, 0), again(9, 3, 1)])), [
     'The leadership of partition 0 of topic "orders" moved from broker 2 to broker 3.',
+    'The id of topic "orders" changed, so it is a new topic with the same name. The capture does not show who deleted and created it. ' +
+      'The records of the old topic are gone.',
   ]);
 });
 

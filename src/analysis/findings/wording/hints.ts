@@ -10,7 +10,7 @@ import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { type Broker, brokerAt, brokerCount } from '../../entities/brokers.ts';
-import type { Failure } from '../../entities/failures.ts';
+import { type Failure, sameErrorsByName } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
@@ -47,7 +47,10 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (resource === null) return null;
-  if (code === UNKNOWN_TOPIC && topic !== null) return unknownTopicHint(cluster, topic, failure.first, last);
+  if (code === UNKNOWN_TOPIC && topic !== null) {
+    const [byName] = failure.isForUnnamedTopic ? sameErrorsByName(cluster, failure) : [];
+    return unknownTopicHint(cluster, byName?.topic ?? topic, failure.first, last);
+  }
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
   if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
   if (code === INVALID_TOPIC) return inBothPlaces(message`no topic can have this name`);

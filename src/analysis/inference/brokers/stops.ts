@@ -101,6 +101,13 @@ const history = derived((cluster) => ({
     cluster.connections.unanswered.all().flatMap(({ origin, reason }) => (isClosed(reason) ? origin : [])),
     (origin) => connectionOf(cluster, origin),
   ),
+  /** The connections that ended with a late response. When a cut path is restored, the client's FIN may arrive before the server's. */
+  endedLate: new Set(
+    cluster.connections.late.all().flatMap(({ origin, until }) => {
+      const connection = connectionOf(cluster, origin);
+      return connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS ? connection : [];
+    }),
+  ),
   redirects: indexed(cluster.servers.redirects.values(), ({ server }) => server),
   silences: indexed(cluster.servers.silences(), ({ server }) => server),
 }));
@@ -175,7 +182,7 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
       if (!isServed(next)) continue;
       if (showsWork(next)) lastWorking = begun;
       servedUntil = later(servedUntil, endOf(next));
-      if (next.endedBy !== 'server') keptUntil = later(keptUntil, endOf(next));
+      if (next.endedBy !== 'server' && !history(cluster).endedLate.has(next)) keptUntil = later(keptUntil, endOf(next));
     }
     if (stoppedAfter === lastWorking) continue;
     nextWorking = Math.max(nextWorking, begun);
@@ -184,11 +191,12 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
     const areSeveral = index - from >= MIN_CONNECTIONS;
     const refusal = lastWhere(refused, ({ first }) => elapsed(at, first) < STOP_MILLIS)?.first ?? null;
     const isRefusing = areSeveral && elapsed(at, refusal) >= 0;
-    // On a path that is cut, the FIN of a process that has ended is sent only after the data before it has been acknowledged. The client's
-    // FIN may then come first, although the server has served nobody in the meantime.
-    const isKeptInUse =
-      elapsed(at, keptUntil) >= STOP_MILLIS && !(silenceAt(cluster, server, at)?.from && isSilent(cluster, server, at, keptUntil));
-    const hasLateFins = isRefusing && !isKeptInUse && elapsed(at, servedUntil) < SHUTDOWN_MILLIS && !(elapsed(back, servedUntil) > 0);
+    // On a path that is cut, the FIN of a process that has ended is sent only after the data before it has been acknowledged.
+    const hasLateFins =
+      isRefusing &&
+      !(elapsed(at, keptUntil) >= STOP_MILLIS) &&
+      elapsed(at, servedUntil) < SHUTDOWN_MILLIS &&
+      !(elapsed(back, servedUntil) > 0);
     // If the capture lacks a connection's FIN, the connection seems to survive the stop.
     const lacksFins = areSeveral && lacksPackets(cluster) && fellSilent(cluster, server, at);
     if (!(elapsed(at, servedUntil) < STOP_MILLIS || hasLateFins || lacksFins)) continue;

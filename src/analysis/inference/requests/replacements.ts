@@ -49,17 +49,16 @@ export function replacementAt(cluster: Cluster, topic: Topic, at: PacketPosition
 /** The replacement that a new id shows; null if the capture has both of its requests. */
 function unrequested(cluster: Cluster, topic: Topic, idChange: Pick<IdChange, 'from' | 'to'>): Replacement | null {
   const { from, to } = idChange;
+  const operations = creationsAndDeletions(cluster).get(topic) ?? [];
   // A broker lists a deleted topic until it learns of the deletion.
-  const deletion = creationsAndDeletions(cluster)
-    .get(topic)
-    ?.findLast(
-      ({ kind, origin }) =>
-        kind === 'topic-deleted' && !(elapsed(origin.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, origin.first) > 0),
-    );
+  const deletion = operations.findLast(
+    ({ kind, origin }) =>
+      kind === 'topic-deleted' && !(elapsed(origin.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, origin.first) > 0),
+  );
   if (deletion && adjacentOperations(cluster).get(deletion)?.next?.kind === 'topic-created') return null;
-  const creation = creationsAndDeletions(cluster)
-    .get(topic)
-    ?.findLast(({ kind, origin }) => kind === 'topic-created' && isAfter(origin.last, from.last) && !isAfter(origin.first, to.last));
+  const creation = operations.findLast(
+    ({ kind, origin }) => kind === 'topic-created' && isAfter(origin.last, from.last) && !isAfter(origin.first, to.last),
+  );
   const wasTemporary = deletion !== undefined && isTemporaryTopic(cluster, deletion);
   return { topic, deletion, creation, idChange, first: deletion?.origin.first ?? from.last, last: to.last, wasTemporary };
 }

@@ -7,7 +7,8 @@ import type { Rule } from '../../findings/rule.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from '../../inference/requests/operations.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { replacements } from '../../inference/requests/replacements.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 
 /** A test creates, uses and deletes its topic within this time. */
 const TEMPORARY_TOPIC_MILLIS = 60_000;
@@ -32,13 +33,16 @@ export const recordsDeleted: Rule = {
   },
 };
 
+const replacingDeletions = derived((cluster) => new Set(replacements(cluster).map(({ deletion }) => deletion)));
+
 /**
  * Whether this rule reports an operation. Other rules report a topic deletion that made requests fail, or after which the topic was created
  * again.
  */
 function losesRecords(cluster: Cluster, operation: Operation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
-  const isReportedElsewhere = blamedChanges(cluster).has(operation) || adjacentOperations(cluster).get(operation)?.next !== undefined;
+  const isReplaced = adjacentOperations(cluster).get(operation)?.next !== undefined || replacingDeletions(cluster).has(operation);
+  const isReportedElsewhere = blamedChanges(cluster).has(operation) || isReplaced;
   return !isReportedElsewhere && !isTemporaryTopic(cluster, operation);
 }
 
