@@ -70,3 +70,12 @@ test('a close is no refusal of a version that the broker answers at other times'
   t.true((await codesIn(offer, closed)).includes('version-refused'));
   t.false((await codesIn(offer, refused, closed)).includes('version-refused'));
 });
+
+test('a restart explains no request that went unanswered long after it', async (t) => {
+  const causeOfWait = async (at: number) => {
+    const waiting = connectionFrom('late', [write(at - 1), unanswered(write(at))], { server, closedBy: null });
+    const rows = await findingsIn([...shutdown, waiting, listed(at + 20, 1, 1, [1, 2])]);
+    return rows.filter(({ code }) => code === 'answer-overdue').map(({ causedBy }) => rows.find(({ id }) => id === causedBy)?.code);
+  };
+  t.deepEqual([await causeOfWait(53), await causeOfWait(200)], [['broker-stopped'], [undefined]]);
+});

@@ -1,12 +1,14 @@
 import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
 import { spanOf } from '../../../../origin/instants.ts';
+import { Server } from '../../../../origin/server.ts';
 import { TIMEOUT_MILLIS } from '../../../../origin/timings.ts';
 import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { waitsByCause } from '../../../inference/brokers/outages.ts';
 import { type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import type { Cluster } from '../../../model/cluster.ts';
+import { instantAt, secondsOf } from '../../../model/series.ts';
 
 /** A title names at most this many brokers. If there are more, it gives their number. */
 const TITLE_BROKERS = 2;
@@ -59,6 +61,9 @@ export function* unansweredWaits(cluster: Cluster, test: (wait: Wait) => boolean
     const group = all.filter((each) => each.millis >= TIMEOUT_MILLIS && test(each));
     if (!isNonEmpty(group)) continue;
     const { words, fields } = describeWaits(cluster, group);
-    yield { cause, server: group[0].origin.server, words, fields: { ...fields, explainedBy: [cause] } };
+    // A server is not an event, so only a fault that it had during the waits explains them.
+    const end = instantAt(maxOf(group, ({ origin, millis }) => secondsOf(origin.first) + millis / 1000));
+    const link = cause instanceof Server ? { subjects: [cause], beganBy: end } : { explainedBy: [cause] };
+    yield { cause, server: group[0].origin.server, words, fields: { ...fields, ...link } };
   }
 }
