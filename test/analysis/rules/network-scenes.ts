@@ -23,6 +23,8 @@ const apiKeys = [3, 18, 32].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion
 const hello = (at: number) => ({ ...apiVersions(at, 'kgo', 'v1'), response: { errorCode: 0, throttleTimeMs: 0, apiKeys } });
 const rejected = each(3, (at) => connectionFrom('late', [unanswered(hello(at))], { closedBy: 'server' }));
 const oneRecord = (at: number) => connectionFrom('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
+const podRecord = (pod: number, at: number) =>
+  connectionFrom(`shop-${pod}`, [produce(at, { 'orders-0': { records: [batch(1)] } })], { client: `10.0.1.${pod + 1}:${40_000 + at}` });
 const leaked = (at: number): ScriptedConnection => ({ ...oneRecord(at), closedBy: null });
 /**
  * A connection with TLS records of these sizes, sent alternately by the client and the server. The first two are handshake records, and the
@@ -229,6 +231,27 @@ export const networkScenes: readonly Scene<Captures>[] = [
     trigger: each(30, leaked),
     script: /opened 30 connections .* Each was still open at the end of the capture\. 30 connections carried a single Produce/,
     nearMiss: each(30, (at) => ({ ...leaked(at), script: [...leaked(at).script, ...leaked(at + 40).script] })),
+  },
+  {
+    code: 'connection-churn',
+    about: 'a few writes at irregular times, unlike a probe',
+    trigger: [1, 5, 17, 21, 40].map(oneRecord),
+    script: /opened 5 connections .* 5 connections carried a single Produce\. The writes went to topic "orders"\. Probably .* new producer/,
+    nearMiss: [1, 11, 21, 31, 41, 51].map(oneRecord),
+  },
+  {
+    code: 'connection-churn',
+    about: 'regular writes of a process that keeps running, unlike jobs that start together each minute',
+    trigger: [connectionFrom('shop', [hello(0)], { closedBy: null }), ...[1, 11, 21, 31, 41].map(oneRecord)],
+    script: /opened 6 connections .* new producer each time it writes\.$/,
+    nearMiss: [0, 60, 120].flatMap((minute) => [1, 1.2, 1.5, 2, 3].map((at) => oneRecord(minute + at))),
+  },
+  {
+    code: 'connection-churn',
+    about: 'the quieter pods of the service count too, unlike the pods of a deployment that each write once',
+    trigger: [...[1, 5, 17, 21, 40].map((at) => podRecord(0, at)), ...[3, 9, 30].map((at) => podRecord(1, at))],
+    script: /2 hosts opened 8 connections/,
+    nearMiss: [1, 5, 17, 21, 40, 44].map((at, pod) => podRecord(pod, at)),
   },
   {
     code: 'closed-after-handshake',

@@ -1,26 +1,37 @@
-import { grouped, maxOf } from '../../../base/collections.ts';
+import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
+import type { Client } from '../../../origin/origin.ts';
 import { type Connection, hasForeignPort, tcpConnections } from '../../entities/connections.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
+import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { byService } from '../../findings/services.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
 import { wouldShowClosing } from '../../inference/coverage.ts';
+import { clientsOf } from '../../inference/network/paths.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConnectionUse } from '../../model/network.ts';
 import { perServer } from './shared/per-server.ts';
 
-/** This many connections within a minute are more than a cron job, a probe or a deployment opens. */
+/** This many connections within a minute are more than a cron job, a probe or a deployment opens, whatever they are used for. */
 const MIN_CONNECTIONS = 30;
 const WINDOW_MILLIS = 60_000;
+/** A cron job runs at most once a minute, and each pod of a deployment starts once. So neither writes this many times in a minute. */
+const MIN_WRITES = 5;
+/** Connections that follow each other more closely may be those of several jobs that start together. */
+const SAME_START_MILLIS = 3000;
+/** A probe's intervals differ by less than this factor. */
+const PROBE_JITTER = 1.5;
 
 export const connectionChurn: Rule = {
   code: 'connection-churn',
   docs: {
     title: 'Connection churn',
     what:
-      'A host opens many connections, and closes them within seconds or leaves them open after a single Produce. Every connection costs ' +
-      'handshakes, a login and a Metadata request, and an open one holds a file descriptor of the broker.',
+      'A client opens a new connection for each write, or a host opens many connections that it closes within seconds or leaves open ' +
+      'after a single Produce. Every connection costs handshakes, a login and a Metadata request, and an open one holds a file ' +
+      'descriptor of the broker.',
     causes: ['The application creates a new client for each record or request.', "The client's connections.max.idle.ms is very low."],
     routineWhen: 'The host runs many short jobs or command-line tools.',
     action:
@@ -30,32 +41,86 @@ export const connectionChurn: Rule = {
   find(cluster) {
     const short = new Set(shortConnections(cluster, 'done').flat());
     const opened = tcpConnections(cluster).filter(({ attempts, serverBytes }) => attempts > 0 && serverBytes > 0);
+    const perWrite = clientsConnectingPerWrite(cluster, short);
     const churning = grouped(opened, ({ host, server }) => [host, server]).flatMap((all) => {
       const brief = all.filter((each) => short.has(each) || (isLeftOpen(cluster, each) && hasOneProduce(cluster, each)));
-      if (hasForeignPort(all[0].server.address) || !isFrequent(brief)) return [];
+      if (hasForeignPort(all[0].server.address)) return [];
+      const churned = isFrequent(brief, MIN_CONNECTIONS) ? brief : brief.filter((each) => perWrite.has(useOf(cluster, each)?.client));
       // The finding counts all connections of these clients, however they ended.
-      const clients = new Set(brief.map((each) => useOf(cluster, each)?.client));
+      const clients = new Set(churned.map((each) => useOf(cluster, each)?.client));
       return all.filter((each) => clients.has(useOf(cluster, each)?.client));
     });
     return perServer(cluster, churning, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const { first, last } = spanOf(group.map((each) => each.first));
       const time = say.duration(elapsed(first, last));
-      const { text, probableCause } = describeUse(cluster, group, short);
+      const { text, probableCause, topics } = describeUse(cluster, group, short, perWrite);
       return {
         title: message`${briefHosts} opened ${connections} to ${briefServer} in ${time}`,
         text: [message`${clients} opened ${connections} to ${server} in ${time}`, ...text],
         probableCause,
+        about: {
+          ...atServers(cluster, [group[0].server]),
+          clients: clientsOf(cluster, group),
+          hosts: unique(group, ({ host }) => host),
+          topics,
+        },
         harm: null,
       };
     });
   },
 };
 
+/**
+ * The clients that again and again connect, write once and disconnect. If one instance of a service does, then so do the others that
+ * repeat it at all.
+ */
+function clientsConnectingPerWrite(cluster: Cluster, short: ReadonlySet<Connection>): Set<Client | undefined> {
+  const clientOf = (connection: Connection) => useOf(cluster, connection)?.client;
+  const singleUse = tcpConnections(cluster).filter((each) => short.has(each) && hasOneProduce(cluster, each));
+  const stillOpen = indexed(
+    tcpConnections(cluster).filter((each) => isLeftOpen(cluster, each)),
+    clientOf,
+  );
+  const repeating = [...indexed(singleUse, clientOf)].flatMap(([client, connections]) =>
+    // Some libraries close a connection after an error, and retry on a new one.
+    client && connections.length > 1 && writesOf(cluster, client).every(({ errors, records }) => errors === null && records > 0)
+      ? { client, starts: separateStarts(connections) }
+      : [],
+  );
+  const isChurning = ({ client, starts }: (typeof repeating)[number]) => {
+    // A probe runs at fixed intervals, and keeps no connection between its runs.
+    const keptRunning = stillOpen.get(client)?.some(({ first }) => elapsed(first, starts[1]?.first ?? null) > 0);
+    return isFrequent(starts, MIN_WRITES) && (keptRunning || !isPeriodic(starts));
+  };
+  const affected = byService(cluster, repeating, ({ client }) => client).filter(({ items }) => items.some(isChurning));
+  return new Set(affected.flatMap(({ clients }) => clients));
+}
+
+/** The first connection of each burst. */
+function separateStarts(connections: readonly Connection[]): Connection[] {
+  const starts: Connection[] = [];
+  for (const each of connections) if (!(elapsed(starts.at(-1)?.first ?? null, each.first) < SAME_START_MILLIS)) starts.push(each);
+  return starts;
+}
+
+function isPeriodic(connections: readonly Connection[]): boolean {
+  const intervals = connections.slice(1).map(({ first }, index) => elapsed(connections[index]?.first ?? null, first));
+  const longest = maxOf(intervals, (millis) => millis);
+  return intervals.every((millis) => PROBE_JITTER * millis > longest);
+}
+
+function writesOf(cluster: Cluster, client: Client): Flow[] {
+  return (flowsByClient(cluster).get(client) ?? [])
+    .filter(({ role }) => role === 'producer')
+    .sort((one, other) => other.records - one.records);
+}
+
 function describeUse(
   cluster: Cluster,
   all: readonly Connection[],
   short: ReadonlySet<Connection>,
-): Pick<Finding, 'text' | 'probableCause'> {
+  perWrite: ReadonlySet<Client | undefined>,
+): Pick<Finding, 'text' | 'probableCause'> & { readonly topics: readonly Topic[] } {
   const closed = all.filter((each) => short.has(each));
   const open = all.filter((each) => isLeftOpen(cluster, each));
   const single = all.filter((each) => hasOneProduce(cluster, each));
@@ -65,14 +130,18 @@ function describeUse(
   const isCommon = ({ length }: readonly Connection[]) => length >= all.length / 3;
   const isLeak = isCommon(single.filter((each) => isLeftOpen(cluster, each)));
   // A producer also reconnects when the server or the network ends its connection.
-  const isByChoice = isCommon(single.filter((each) => short.has(each) || isLeftOpen(cluster, each)));
+  const isByChoice =
+    isCommon(single.filter((each) => short.has(each) || isLeftOpen(cluster, each))) ||
+    single.some((each) => perWrite.has(useOf(cluster, each)?.client));
+  const topics = clientsOf(cluster, isByChoice ? single : []).flatMap((client) => writesOf(cluster, client).map(({ topic }) => topic));
   const text = [
     closed.length > 0 && message`${some(closed)} closed within ${say.duration(maxOf(closed, ({ first, ended }) => elapsed(first, ended)))}`,
     open.length > 0 && message`${some(open)} still open at the end of the capture`,
-    isCommon(single) && message`${say.counted(single.length, 'connection')} carried a single Produce`,
+    (isByChoice || isCommon(single)) && message`${say.counted(single.length, 'connection')} carried a single Produce`,
+    topics.length > 0 && message`the writes went to ${say.topics(topics)}`,
   ];
   const cause = message`the application creates a new producer each time it writes${isLeak ? ', and does not close it' : ''}`;
-  return { text, probableCause: isByChoice && cause };
+  return { text, probableCause: isByChoice && cause, topics };
 }
 
 function useOf({ network }: Cluster, { stream }: Connection): ConnectionUse | undefined {
@@ -87,6 +156,6 @@ function isLeftOpen(cluster: Cluster, { outcome }: Connection): boolean {
   return outcome === 'open' && wouldShowClosing(cluster);
 }
 
-function isFrequent(group: readonly Connection[]): boolean {
-  return group.some(({ first }, index) => elapsed(first, group[index + MIN_CONNECTIONS - 1]?.first ?? null) <= WINDOW_MILLIS);
+function isFrequent(group: readonly Connection[], count: number): boolean {
+  return group.some(({ first }, index) => elapsed(first, group[index + count - 1]?.first ?? null) <= WINDOW_MILLIS);
 }
