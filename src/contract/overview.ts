@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { DescribePage } from './description.ts';
+import type { DescribePage, Section } from './description.ts';
 import type { FindingRow } from './rows.ts';
 
 // The data that the `report` page shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
@@ -34,6 +34,8 @@ export interface Overview {
   readonly brokers: readonly Lane[];
   readonly network: readonly Lane[];
   readonly charts: readonly Chart[];
+  /** The largest shares of the load. It has no rows if there are only a few clients. */
+  readonly load: Section<LinkedText>;
   readonly topics: readonly TopicTraffic[];
   /** The clients that match the filter, the unusual ones first. */
   readonly clients: readonly ClientTraits[];

@@ -2,6 +2,7 @@ import type { Side } from '../diagnostics.ts';
 import type { ForeignProtocol } from '../pipeline/kafka/foreign-protocol.ts';
 import type { CertificateFacts, TlsReason } from '../pipeline/tls/tls-facts.ts';
 import type { FindingCode, FindingSeverity } from './findings.ts';
+import type { LoadRow } from './load-row.ts';
 import type { PathRow } from './path-row.ts';
 import type { ProfileRow, Software } from './profile-row.ts';
 import type { RebalanceRow } from './rebalance-row.ts';
@@ -374,6 +375,7 @@ export type SummaryRow =
   | ExposureRow
   | TopicRow
   | GroupRow
+  | LoadRow
   | ProfileRow;
 
 export interface ConfigMembers extends ResourceMembers {

@@ -26,7 +26,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
   ...['version', 'cipher', 'notAfter', 'reason', 'from', 'id', 'causedBy'],
   ...['patternTypeName', 'operationName', 'permissionTypeName'],
   ...['faults', 'evidence', 'effect', 'explanation'],
-  ...['stages', 'unusual', 'endedBy'],
+  ...['stages', 'unusual', 'endedBy', 'measure'],
   ...['role', 'compression', 'committedTime', 'highWatermarkTime', 'stateTime', 'timestampType'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);

@@ -3,21 +3,24 @@ import type { UnsupportedRow } from '../../contract/rows.ts';
 import {
   MAX_LISTED_PER_CLIENT,
   MAX_MEASURED_APIS,
+  MAX_PROFILES,
   MAX_STORE_TEXT,
   MAX_SUMMARY_CLIENTS,
   MAX_SUMMARY_ROWS,
   MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
-import type { Origin } from '../../origin/origin.ts';
+import type { Client, Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Call } from '../../pipeline/kafka/exchange.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
 import { originText } from './clients.ts';
 import { isClosed } from './connections.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { TimeHistogram } from './percentiles.ts';
+import { SmallMap } from './small-map.ts';
 
 /** The thresholds of a DescribeConfigs storm. They are part of the output contract. */
 const STORM_SECONDS = 60;
@@ -50,6 +53,30 @@ export class ApiStatistics extends RequestCounts {
   times: Record<'latency' | 'broker' | 'atBroker' | 'transfer', TimeHistogram> | null = null;
 }
 
+/** What one client asked of the captured servers. */
+export class ClientLoad {
+  readonly client: Client;
+  /** By API key. Keys that Kafka doesn't define are left out, which bounds its size. */
+  readonly apis = new SmallMap<number, RequestCounts>();
+  newConnections = 0;
+
+  constructor(client: Client) {
+    this.client = client;
+  }
+
+  count(call: Call): void {
+    let counts = this.apis.get(call.apiKey);
+    if (counts === undefined) {
+      if (!apiNames.has(call.apiKey)) return;
+      counts = new RequestCounts();
+      this.apis.set(call.apiKey, counts);
+    }
+    countCall(counts, call);
+  }
+}
+
+const newLoad = (client: Client) => new ClientLoad(client);
+
 /** The DescribeConfigs requests of one client id. */
 export class ConfigClient extends RequestCounts {
   first: PacketPosition | null = null;
@@ -79,9 +106,10 @@ interface RequestOfVersion {
 
 const LISTED = 'addresses, principals and software of clients';
 
-/** Counts of requests: by API, by client id for DescribeConfigs, and for API versions that brokers reject. */
+/** Counts of requests: by API, by client, by client id for DescribeConfigs, and for API versions that brokers reject. */
 export class Requests extends PerClusterStore {
   readonly apis = new Map<number, ApiStatistics>();
+  readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) => textLength(client.id));
   readonly #configClients = this.perCluster<string | null, readonly [id: string | null, ConfigClient]>(
     'clients of DescribeConfigs',
     MAX_SUMMARY_CLIENTS,
@@ -112,6 +140,10 @@ export class Requests extends PerClusterStore {
       this.apis.set(apiKey, api);
     }
     return api;
+  }
+
+  ofClient(client: Client): ClientLoad {
+    return this.byClient.ensure(client, newLoad);
   }
 
   /** Each client id, once for each cluster that it asked. */

@@ -28,6 +28,7 @@ import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
 import { findingsIn, foldedFindings } from './findings.ts';
+import { loadRows } from './load.ts';
 import { failureRow, otherFailures } from './other-failures.ts';
 import { pathRows } from './paths.ts';
 import { profileRows } from './profiles/profiles.ts';
@@ -58,6 +59,7 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: S
   yield* traffic.summaryRows(options.foldsFindings);
   yield* rebalanceRows(scope, packets);
   yield* pathRows(scope);
+  yield* loadRows(scope);
   yield* profileRows(scope, packets);
 }
 

@@ -26,6 +26,10 @@ export const requests: Reader = {
     const { apiKey, apiVersion, connection, last, response, waited } = call;
     const api = counts.requests.ofApi(apiKey);
     countCall(api, call);
+    const load = counts.requests.ofClient(session.client(cluster.clients, call.clientId));
+    load.count(call);
+    session.firstRequest ??= call.first;
+    if (connection.fromStart && session.firstRequest === call.first) load.newConnections++;
     if (api.times !== null && response !== null) {
       const nanos = last === null ? Number.NaN : nanosBetween(last, response.first);
       const betweenTaps = session.transitTime?.betweenTapsMillis ?? 0;

@@ -34,6 +34,8 @@ export class Session {
   /** The latest response, and the stream offset of its request. */
   answeredAt: PacketPosition | null = null;
   answeredOffset = 0;
+  /** The request of its first call. */
+  firstRequest: PacketPosition | null = null;
   /** The earliest request whose response is in the capture. */
   firstAnswered: PacketPosition | null = null;
   /** The latest request that was declared unanswered since the latest response. */
@@ -94,10 +96,15 @@ export class Session {
   origin(clients: Clients, clientId: Uint8Array | null, apiKey: number, first: PacketPosition, last: PacketPosition): Origin {
     const { server, connection } = this;
     const { client: endpoint, principal = null } = connection;
+    return { client: this.client(clients, clientId), endpoint, principal, server, apiKey, first, last };
+  }
+
+  /** The sender of a request on this connection. */
+  client(clients: Clients, clientId: Uint8Array | null): Client {
     // Requests with the same client id share its bytes.
     if (this.#sender?.clientId !== clientId)
       this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), this.clientHost) };
-    return { client: this.#sender.client, endpoint, principal, server, apiKey, first, last };
+    return this.#sender.client;
   }
 
   /** Bytes of the connection are missing. */

@@ -209,6 +209,7 @@ export const summaryOptions = {
     'exposure',
     'topic',
     'group',
+    'load',
     'profile',
   ]),
 };

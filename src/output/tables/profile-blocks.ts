@@ -11,6 +11,7 @@ import type { TablePrinter } from './table.ts';
 
 /** Lines available for profiles. With the heading of `summary` above and two commands below, they fit a terminal of 24 lines. */
 const SCREEN_LINES = 11;
+const MAX_RARE_PROFILES = 2;
 
 /** `short` omits minor settings and usual values. `title` is only the first line. */
 type Form = 'full' | 'short' | 'title';
@@ -53,6 +54,15 @@ export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, ce
   const footers = [page, trace].map((cell) => printer.text(cell));
   const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
   return heading + blocks.join('') + footers.join('');
+}
+
+/** For a summary of many clients without problems: the titles of the few that differ from all others. */
+export function rareProfiles(sample: ProfileSample, printer: TablePrinter, cells: Cells): string {
+  const rare = sample.rare();
+  if (rare.length === 0) return '';
+  const count = rare.length > MAX_RARE_PROFILES ? ` (the first ${MAX_RARE_PROFILES})` : '';
+  const titles = rare.slice(0, MAX_RARE_PROFILES).map((row) => profileBlock(row, printer, cells, 'title'));
+  return printer.text(cells.heading(headingOf(`Clients unlike the others${count}`, cells))) + titles.join('');
 }
 
 /**

@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import { interned } from '../../base/collections.ts';
 import { bytesText, durationText, many } from '../../base/text/quantities.ts';
+import { isBlank } from '../../contract/description.ts';
 import type { SubjectKey, SubjectPage } from '../../contract/overview.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { lossTexts } from '../../output/losses.ts';
@@ -14,7 +15,7 @@ import { Directory } from './directory.tsx';
 import { Exchanges } from './exchanges.tsx';
 import { Findings } from './findings.tsx';
 import { Steps } from './steps.tsx';
-import { Subject } from './subject.tsx';
+import { PageSection, Subject } from './subject.tsx';
 import { Timeline } from './timeline.tsx';
 import { Topics } from './topics.tsx';
 
@@ -49,6 +50,11 @@ function Sections() {
     <>
       <Header />
       <Findings />
+      {!isBlank(report.load) && (
+        <article>
+          <PageSection {...report.load} />
+        </article>
+      )}
       {!hasFindings && directory}
       {report.edges.length > 0 && hasTracks && <Timeline />}
       {hasFindings && directory}

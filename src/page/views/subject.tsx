@@ -94,7 +94,7 @@ function Paragraphs({ texts, kind = '' }: { readonly texts: readonly LinkedText[
   ));
 }
 
-function PageSection({ title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose }: Section<LinkedText>) {
+export function PageSection({ title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose }: Section<LinkedText>) {
   const classOf = (index: number) => (columns[index]?.isNumber ? 'number' : prose && index === columns.length - 1 ? 'prose' : '');
   return (
     <section>

@@ -22,6 +22,7 @@ const facts: Readonly<Record<string, readonly string[]>> = {
   refusal: ['clientId', 'principal', 'resourceName', 'errorName', 'missingAcl'],
   belowKafka4: ['clientId', 'apiName', 'apiVersion'],
   path: ['client', 'server', 'clientIds', 'rttMs'],
+  load: ['type'],
   topic: ['topic', 'topicId'],
   flow: ['role', 'clientId', 'client', 'group', 'topic', 'topicId'],
   partition: ['topic', 'topicId', 'partition', 'leader', 'highWatermark', 'lastStableOffset'],

@@ -482,10 +482,22 @@ test('--redact hides the names in a profile, and keeps its settings', async (t) 
   }
 });
 
-test('without a problem, summary shows the unusual clients of 5,000 on one screen', async (t) => {
+test('without a problem, summary names the one client of 5,000 that is unlike the others', async (t) => {
   const steady = range(4000).map((n) => connectionOnPort(`steady-${n}`, 2000 + n, write(n / 4000), write(2)));
   const brief = range(999).map((n) =>
     closed(connectionOnPort(`job-${n}`, 1, write(n / 1000)), { closedBy: 'server', client: `10.1.${n >> 8}.${n & 255}:${30_000 + n}` }),
+  );
+  const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
+  const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
+  const [screen = ''] = String(stdout).split(/\n\nNetwork/);
+  t.regex(screen, /No fault check matched .*\n\nLargest shares of the load {2}of 5,000 clients/s);
+  t.regex(screen, /\n\nClients unlike the others\n {2}• {2}app on 10.0.0.9: did not commit$/);
+});
+
+test('without a problem, summary shows the unusual clients of 24 on one screen', async (t) => {
+  const steady = range(8).map((n) => connectionOnPort(`steady-${n}`, 2000 + n, write(n / 8), write(2)));
+  const brief = range(15).map((n) =>
+    closed(connectionOnPort(`job-${n}`, 1, write(n / 15)), { closedBy: 'server', client: `10.1.0.${n}:${30_000 + n}` }),
   );
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
@@ -494,7 +506,7 @@ test('without a problem, summary shows the unusual clients of 5,000 on one scree
     screen,
     /No fault check matched .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
   );
-  t.regex(screen, /4,99\d more clients, 99\d of them unusual\. A client's page: kafka-dissect[\s\\]+describe --client-id ID/);
+  t.regex(screen, /\d+ more clients, \d+ of them unusual\. A client's page: kafka-dissect[\s\\]+describe\s[\s\\]*--client-id ID/);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
 });

@@ -19,6 +19,7 @@ import { errorSection, findingSection, otherFailureSection } from './problem-sec
 import { count, quantityColumn } from './quantity.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { busiestClient, clientSection, volumeColumns } from './request-sections.ts';
+import { shareSection } from './share-section.ts';
 import { clientOption, groupOption, type Subjects, topicOption } from './subjects.ts';
 import { type Column, name, size, table, topicName } from './table.ts';
 
@@ -40,6 +41,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     ...(isOfConfigs
       ? []
       : [findingSection(facts, isChosen ? subjects : null), isChosen ? errorSection(facts, subjects) : otherFailureSection(facts)]),
+    ...(isOfConfigs || isChosen ? [] : [shareSection(facts.scope)]),
     ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];

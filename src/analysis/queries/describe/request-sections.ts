@@ -7,6 +7,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import type { Connection } from '../../entities/connections.ts';
 import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { type ApiCounts, apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
@@ -71,6 +72,15 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
   );
 }
 
+function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
+  return {
+    apiKey: usages[0].origin.apiKey,
+    requests: sumOf(usages, ({ requests }) => requests),
+    requestBytes: sumOf(usages, ({ requestBytes }) => requestBytes),
+    responseBytes: sumOf(usages, ({ responseBytes }) => responseBytes),
+  };
+}
+
 /** `usages` are of one API. The numbers are those of its row in `summary`. */
 function apiTotals(usages: NonEmpty<ApiUsage>) {
   const { apiKey } = usages[0].origin;
@@ -78,11 +88,8 @@ function apiTotals(usages: NonEmpty<ApiUsage>) {
   const latency = SparseTimeHistogram.percentilesOf(usages.map((each) => each.latency));
   const isPeriodic = !setupApis.has(apiKey) && maxOf(usages, ({ requests }) => requests) >= MIN_REQUESTS_FOR_INTERVAL;
   return {
-    apiKey,
+    ...apiCounts(usages),
     versions: [...new Set(usages.flatMap(({ versions }) => versions))].sort((one, other) => one - other),
-    requests: sumOf(usages, ({ requests }) => requests),
-    requestBytes: sumOf(usages, ({ requestBytes }) => requestBytes),
-    responseBytes: sumOf(usages, ({ responseBytes }) => responseBytes),
     unanswered,
     latency,
     interval: isPeriodic ? SparseTimeHistogram.percentilesOf(usages.map(({ intervals }) => intervals))?.p50 : null,
@@ -130,10 +137,12 @@ export function clientSection(
 const clusterLookups = apiKeysOf('DescribeCluster');
 const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
 
-/** A client's largest flow, or else the APIs that it used most often. */
+/** An API that outweighs a client's records, or else its largest flow, or else the APIs that it used most often. */
 function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): Message | null {
-  if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
   const byApi = indexed(usages, ({ origin }) => origin.apiKey);
+  const main = apiOutweighingRecords(Array.from(byApi.values(), apiCounts));
+  if (main !== undefined) return say.api(main.apiKey);
+  if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
   const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
   const all = [...byApi.keys()];
   const work = all.filter((apiKey) => !preparingApis.has(apiKey));

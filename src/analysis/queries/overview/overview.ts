@@ -14,6 +14,7 @@ import { pathFaults } from '../../inference/network/path-faults.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';
+import { shareSection } from '../describe/share-section.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
 import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
 import { profileRows } from '../profiles/profiles.ts';
@@ -23,6 +24,7 @@ import { configLanes, marksOf } from './changes.ts';
 import { OTHERS_LABEL, OverviewContext, type OverviewOptions } from './context.ts';
 import { findingsOf } from './findings.ts';
 import type { Label } from './labels.ts';
+import { linkedSection } from './linked-section.ts';
 import { bytesChart, networkLanes } from './network.ts';
 import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
 
@@ -55,6 +57,7 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
       // If there is Produce or Fetch traffic, a chart of occasional DescribeConfigs requests would only distract.
       ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
     ],
+    load: linkedSection(shareSection(options.scope), context),
     topics: topicTraffic(context),
     clients: clientTraits(context, options),
     topicNames: topicNames(context),

@@ -1,4 +1,5 @@
 import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { bytesText } from '../../../base/text/quantities.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
@@ -6,6 +7,7 @@ import { totalDeliveries } from '../../entities/shares.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
+import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
@@ -35,11 +37,19 @@ export function workLines(cluster: Cluster, facts: ClientFacts): Line[] {
     ...(withoutReads.length > 0 ? [line(message`Was a member of ${say.listed(withoutReads.map((id) => say.group({ id })))}`)] : []),
     ...transactionLines(cluster, facts),
   ];
-  if (lines.length > 0) return lines;
+  if (lines.length > 0) return [...mainApiLines(cluster, facts), ...lines];
   const all = [...profile.requests].sort(([, one], [, other]) => other - one);
   const work = all.filter(([apiKey]) => !housekeepingApis.has(apiKey));
   const sent = (work.length > 0 ? work : all).map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
   return [{ ...line(message`Sent ${say.listed(sent)}`), brief: [] }];
+}
+
+function mainApiLines({ requests }: Cluster, { profile }: ClientFacts): Line[] {
+  const apis = requests.byClient.get(profile.client)?.apis ?? [];
+  const main = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
+  if (main === undefined) return [];
+  const sent = message`${say.number(main.requests)} ${say.api(main.apiKey)} requests`;
+  return [line(message`Mainly sent ${sent}, which returned ${plain(bytesText(main.responseBytes))}`)];
 }
 
 /** ` ×3`; empty for a count of 1. */

@@ -1,0 +1,25 @@
+import type { Section } from '../../../contract/description.ts';
+import { amountText, LOAD_TITLE, leadingShares, loadNote, measureNames, shareText } from '../../../contract/load-row.ts';
+import { messageOf, plain } from '../../../contract/message.ts';
+import * as say from '../../findings/say.ts';
+import type { Scope } from '../../scope/scope.ts';
+import { loadRows } from '../load.ts';
+import { table } from './table.ts';
+
+/** The table of `summary` with the largest shares of the load. It has no rows if there are only a few clients. */
+export function shareSection(scope: Scope): Section {
+  const rows = leadingShares(loadRows(scope));
+  return table(
+    { style: { maxRows: rows.length } },
+    LOAD_TITLE,
+    rows,
+    [
+      { heading: 'of all', of: ({ measure }) => plain(measureNames[measure]) },
+      { heading: 'share', of: (row) => plain(shareText(row)), isNumber: true },
+      { heading: 'amount', of: ({ measure, amount }) => plain(amountText(measure, amount)), isNumber: true },
+      { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },
+      { heading: 'service', of: (row) => messageOf(row, 'service') },
+    ],
+    { note: rows.length > 0 ? plain(loadNote(rows)) : undefined },
+  );
+}

@@ -1,0 +1,75 @@
+import { bytesText, countText, many } from '../base/text/quantities.ts';
+import type { Count } from './scalars.ts';
+
+/** What a share is of. Bytes exclude size prefixes. A connection is new if the capture has its handshake and its first request. */
+export type LoadMeasure = 'requests' | 'requestBytes' | 'responseBytes' | 'newConnections';
+
+/** One client's part of a share. */
+export interface ClientAmount {
+  readonly clientId: string | null;
+  /** The client's address, without a port. */
+  readonly client: string;
+  readonly amount: Count;
+}
+
+/** One of the largest shares of the load that clients put on the captured brokers: that of one service and API. Replication is left out. */
+export interface LoadRow {
+  readonly type: 'load';
+  readonly measure: LoadMeasure;
+  /** The position among the shares of this measure, from 1. */
+  readonly rank: Count;
+  /** The service's name for people, which may change between versions. Scripts should use `instances`. */
+  readonly service: string;
+  /** Null for `newConnections`, which are counted by service alone. */
+  readonly apiKey: number | null;
+  readonly apiName: string | null;
+  readonly amount: Count;
+  /** `amount` divided by `total`. */
+  readonly share: number;
+  /** The amount of all clients together. */
+  readonly total: Count;
+  /** The amount of followers, which is not part of `total`. */
+  readonly replication: Count;
+  /** The service's requests of this API; null for `newConnections`. */
+  readonly requests: Count | null;
+  /** The clients that make up `amount`: the 20 with the largest parts. */
+  readonly instances: readonly ClientAmount[];
+  readonly instanceCount: Count;
+  /** The number of clients that sent any request, without followers. */
+  readonly totalClients: Count;
+}
+
+export const LOAD_TITLE = 'Largest shares of the load';
+
+export const measureNames: Record<LoadMeasure, string> = {
+  requests: 'requests',
+  requestBytes: 'bytes in',
+  responseBytes: 'bytes out',
+  newConnections: 'new connections',
+};
+
+/** Fewer clients can be read one by one. */
+const MANY_CLIENTS = 25;
+const SHARES_SHOWN = 2;
+
+/** The rows that people are shown unless they ask for all: none if there are only a few clients. */
+export function leadingShares(rows: readonly LoadRow[]): LoadRow[] {
+  return rows.filter(({ rank, totalClients }) => totalClients >= MANY_CLIENTS && rank <= SHARES_SHOWN);
+}
+
+export function amountText(measure: LoadMeasure, amount: number): string {
+  return measure === 'requestBytes' || measure === 'responseBytes' ? bytesText(amount) : countText(amount);
+}
+
+export function shareText({ share }: LoadRow): string {
+  return share < 0.005 ? '<1 %' : `${Math.round(share * 100)} %`;
+}
+
+/** `of 190 clients; not counted: replication, with 1.2 MB out` */
+export function loadNote(rows: readonly LoadRow[]): string {
+  const replicated = rows.find(({ measure }) => measure === 'responseBytes')?.replication ?? 0;
+  const clients = `of ${many(rows[0]?.totalClients ?? 0, 'client')}`;
+  return replicated === 0
+    ? `${clients}; replication is not counted`
+    : `${clients}; not counted: replication, with ${bytesText(replicated)} out`;
+}
