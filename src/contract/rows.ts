@@ -486,6 +486,8 @@ export interface HistoryRow extends ResourceMembers, Pick<ConfigMembers, 'key' |
   readonly isSensitive: boolean;
   readonly evidence: readonly ConfigEvidence[];
   readonly effect: ConfigEffect;
+  /** The change came with the creation of the topic. Present only if the CreateTopics request is not in the capture. */
+  readonly isOfNewTopic?: true;
   /** The deletion of the topic. Present only for a config that the topic was created with. */
   readonly deleted?: TopicDeletion;
 }

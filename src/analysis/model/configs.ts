@@ -153,9 +153,9 @@ export class Configs {
   /** An Envelope from another capture point need not lie between its request and the response. */
   readonly #isCopyOnOtherClock: CopyTest = (write, copy) =>
     isEnvelope(copy) &&
-    write.forwardedIn === null &&
+    write.forwardedIn?.capture !== copy.first.capture &&
     write.client === copy.client &&
-    copy.forwarder === (this.#brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
+    copy.forwarder === (write.forwarder ?? this.#brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
     this.#brokers.mayBeOneCluster(write.server, copy.server) &&
     isEqualAndNear(write, copy);
 
@@ -323,7 +323,7 @@ function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
 
 function mergeIfCopy(write: ConfigWrite, copy: ConfigWrite, isCopy: CopyTest): boolean {
   if (write.apiKey !== copy.apiKey || write.correlationId !== copy.correlationId || !isCopy(write, copy)) return false;
-  write.forwardedIn = copy.forwardedIn ?? write.forwardedIn;
+  if (!isEnvelope(write)) write.forwardedIn = copy.forwardedIn ?? write.forwardedIn;
   write.principal ??= copy.principal;
   write.errorCode ??= copy.errorCode;
   write.errorMessage ??= copy.errorMessage;

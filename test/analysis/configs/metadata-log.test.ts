@@ -3,43 +3,10 @@ import type { ChangeRow } from '../../../src/contract/rows.ts';
 import { describe as describeCapture, timeline } from '../../../src/index.ts';
 import { configRecord, type PlainRecord, recordBatch, topicRecord } from '../../helpers/record-batch.ts';
 import { alter, captureOf, describe, envelope, replaceAll, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
+import { fetched } from './metadata-log-lab.ts';
 import { create } from './topic-lab.ts';
 
 const TOPIC = 2;
-const METADATA_TOPIC = 'AAAAAAAAAAAAAAAAAAAAAQ';
-
-/** A broker fetches the log: batches, each written at a second of the capture. */
-function fetched(
-  at: number,
-  clientId: string,
-  ...batches: readonly (readonly [offset: number, second: number, ...records: PlainRecord[]])[]
-): ScriptedExchange {
-  const records = batches.map(([offset, second, ...all]) => Buffer.from(recordBatch(offset, Date.parse(timeAt(second)), all), 'base64'));
-  return {
-    api: 1,
-    version: 13,
-    at,
-    clientId,
-    request: {
-      ...{ replicaId: 2, maxWaitMs: 500, minBytes: 0, maxBytes: 1 << 20, isolationLevel: 0, sessionId: 0, sessionEpoch: -1 },
-      ...{ topics: [{ topicId: METADATA_TOPIC, partitions: [] }], forgottenTopicsData: [], rackId: '' },
-    },
-    response: {
-      ...{ throttleTimeMs: 0, errorCode: 0, sessionId: 0 },
-      responses: [
-        {
-          topicId: METADATA_TOPIC,
-          partitions: [
-            {
-              ...{ partitionIndex: 0, errorCode: 0, highWatermark: 9, lastStableOffset: -1, logStartOffset: 0 },
-              ...{ abortedTransactions: null, preferredReadReplica: -1, records: Buffer.concat(records).toString('base64') },
-            },
-          ],
-        },
-      ],
-    },
-  };
-}
 
 async function changesIn(...connections: readonly ScriptedConnection[]): Promise<ChangeRow[]> {
   return (await timeline(captureOf(...connections))).filter((row) => row.type === 'change');
@@ -224,10 +191,15 @@ test('a response on an earlier clock than the record is no change of its own', a
   t.deepEqual(history, ['1 2 tool accepted,described,metadata-log']);
 });
 
-test('a request that two captures have on different clocks is one write', async (t) => {
-  const rows = await timeline([captureOf({ script: [set(10, '1')] }), captureOf({ script: [set(35, '1')] })]);
-  t.is(rows.filter(({ type }) => type === 'history').length, 1);
-});
+for (const [title, seenAt] of [
+  ['a request', (at: number) => forwarded(set(at, '1')).slice(0, 1)],
+  ['an Envelope', (at: number) => forwarded(set(at, '1')).slice(1)],
+] as const) {
+  test(`${title} that two captures have on different clocks is one write`, async (t) => {
+    const rows = await timeline([captureOf(...seenAt(10)), captureOf(...seenAt(35))]);
+    t.is(rows.filter(({ type }) => type === 'history').length, 1);
+  });
+}
 
 const deletedTopic = [
   [1, topicRecord('orders', 1)],
