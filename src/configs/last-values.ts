@@ -19,6 +19,7 @@ import {
   type ResourceDescription,
 } from './facts.ts';
 import { effectiveFrom, eventsBetween, justAfter, type Moment, THE_START } from './level.ts';
+import { mayFollowAncestor } from './loggers.ts';
 import { isSecretEntry } from './secret-classifier.ts';
 import { CONTROLLER } from './shown-levels.ts';
 import { afterEdit, agree, isOneBroker, ownSource, reported } from './values.ts';
@@ -78,7 +79,8 @@ export function lastConfigsOf(
         ? withParentChanges(resource, known, levels, isPast)
         : known;
     const last = creation && inherited.broker === CONTROLLER ? withDefaultOfBrokers(creation, inherited, levels, isPast) : inherited;
-    return unanswered.some((write) => mayReplace(write, last)) ? { ...last, isOutdated: true } : last;
+    const isInDoubt = unanswered.some((write) => mayReplace(write, last)) || mayFollowAncestor(resource, last, isPast);
+    return isInDoubt ? { ...last, isOutdated: true } : last;
   });
 }
 

@@ -1,10 +1,13 @@
-import { grouped, indexed, type NonEmpty } from '../../base/collections.ts';
+import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { loggersText } from '../../configs/loggers.ts';
 import { type Change, isReload } from '../../configs/wording.ts';
 import { hostOf } from '../../contract/address.ts';
 import type { HistoryRow } from '../../contract/rows.ts';
+import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
 export interface ConfigHistory {
+  /** For several loggers, their number. */
   readonly key: string;
   /** The first change of each resource. */
   readonly resources: readonly HistoryRow[];
@@ -19,10 +22,11 @@ export interface ConfigHistory {
 export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
   const single = grouped(rows, ({ clusterId, resourceType, resourceName, key }) => [clusterId, resourceType, resourceName, key]);
   const alike = grouped(single, (steps) =>
-    steps.map(({ key, broker, from, to, by, inherited, effect, notAfter, deleted }) => {
+    steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter, deleted }) => {
       const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
       return [
-        key,
+        // The loggers of one broker that only followed an ancestor share a history.
+        resourceType === BROKER_LOGGER && by.length === 0 ? [resourceName] : key,
         broker,
         from.value,
         from.source,
@@ -35,7 +39,11 @@ export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
       ];
     }),
   );
-  const histories = alike.map((group) => ({ key: group[0][0].key, steps: group[0], resources: group.map(([first]) => first) }));
+  const histories = alike.map((group) => {
+    const resources = group.map(([first]) => first);
+    const keys = unique(resources, ({ key }) => key);
+    return { key: keys.length > 1 ? loggersText(keys) : group[0][0].key, steps: group[0], resources };
+  });
   return histories.sort((one, other) => rankOf(one) - rankOf(other));
 }
 

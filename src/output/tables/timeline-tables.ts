@@ -1,6 +1,7 @@
 import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
 import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
+import { isStaticChange } from '../../configs/values.ts';
 import { editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
@@ -215,6 +216,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     row.deleted && deletionText(row.deleted, cells),
     showsNewSource && `now ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
+    causes.length === 0 && isStaticChange(row) && "such a value changes with the broker's file and a restart",
   ]
     .filter(Boolean)
     .join('; ');

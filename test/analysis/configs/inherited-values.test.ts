@@ -1,12 +1,13 @@
+import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
-import { runCli } from '../../helpers/run-cli.ts';
+import { runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { alter, captureOf, describe, describeAll, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { analysed } from '../rules/scene.ts';
 import { unstatedNames, wordingFaults } from '../rules/wording.ts';
 import { create } from './topic-lab.ts';
 
-const [OWN, OF_BROKER, OF_CLUSTER, STATIC, DEFAULT] = [1, 2, 3, 4, 5];
+const [OWN, OF_BROKER, OF_CLUSTER, STATIC, DEFAULT, OF_LOGGER] = [1, 2, 3, 4, 5, 6];
 const [KEY, BROKER_KEY, HOUR, DAY, WEEK] = ['retention.ms', 'log.retention.ms', '3600000', '86400000', '604800000'];
 const INTERVAL = 'consumer.assignment.interval.ms';
 const ELECTIONS = 'unclean.leader.election.enable';
@@ -36,6 +37,15 @@ const hours = (at: number, id: number, count: string) =>
     { key: 'log.retention.hours', value: count, source: STATIC },
   ]);
 const created = create(5, {}, { configs: [{ name: KEY, value: WEEK, readOnly: false, configSource: DEFAULT, isSensitive: false }] });
+const CHILDREN = ['kafka.server.A', 'kafka.server.B', 'kafka.server.C'];
+const loggers = (at: number, value: string) =>
+  describe(
+    at,
+    'broker_logger:1',
+    ['kafka', ...CHILDREN].map((key) => ({ key, value, source: OF_LOGGER })),
+  );
+const setLogger = (at: number, key: string, value: string | null) => write(at, 'broker_logger:1', key, value);
+const followers = [broker(1, loggers(1, 'WARN'), setLogger(5, 'kafka', 'INFO'), loggers(9, 'INFO'))];
 const PAGE = ['describe', '--topic', 'orders'];
 const BROKERS = ['diff', '--left', 'broker:1', '--right', 'broker:2'];
 const roles = (value: string) => [read(1, 'broker:1', 'process.roles', value), read(2, 'topic:orders', ELECTIONS, 'true', OF_BROKER)];
@@ -108,12 +118,27 @@ const screens: readonly (readonly [about: string, command: string[], connections
     [broker(1, hours(1, 1, '24')), broker(2, read(2, 'broker:2', BROKER_KEY, HOUR))],
     /log.retention.ms 86400000 \(1 d\) 3600000/,
   ],
+  ['loggers that follow their ancestor are counted', ['timeline'], followers, /3 loggers in kafka.server/, /kafka.server.B/],
+  [
+    'loggers that follow their ancestor share an event',
+    ['describe', '--broker', '1'],
+    followers,
+    /kafka.server.A, kafka.server.B and kafka.server.C of broker logger 1 changed/,
+  ],
+  [
+    "a logger's level is in doubt after a write to root",
+    ['describe', '--broker', '1'],
+    [broker(1, loggers(1, 'WARN'), setLogger(5, 'root', 'INFO'))],
+    /kafka WARN, may have changed since/,
+  ],
+  ['a new static value needs a restart', ['timeline'], [broker(2, retention(1, WEEK), retention(30, HOUR))], /file and a restart/],
 ];
 
 for (const [about, command, connections, says, never] of screens) {
-  test(`inherited values: ${about}`, async (t) => {
-    const { stdout } = await runCli([...command, '-f', 'table', scratchFile(t, 'lab.pcap', captureOf(nodes, ...connections))]);
-    const text = stdout.replaceAll(/\s+/g, ' ');
+  test.serial(`inherited values: ${about}`, async (t) => {
+    const path = scratchFile(t, 'lab.pcap', captureOf(nodes, ...connections));
+    const { stdout } = await runInProcess([...command, path], { columns: 120, rows: 50 });
+    const text = stripVTControlCharacters(stdout.toString()).replaceAll(/\s+/g, ' ');
     t.regex(text, says);
     if (never) t.notRegex(text, never);
   });

@@ -6,7 +6,7 @@ import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { isMissing, type Outcome, outcomesOf } from '../../inference/configs/outcomes.ts';
+import { isLevelInDoubt, isMissing, type Outcome, outcomesOf } from '../../inference/configs/outcomes.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
@@ -52,9 +52,9 @@ function heldSentence(changes: readonly ConfigChange[], shouldNameAuthor: boolea
   return message`${say.actor(next.by)} ${next.isUndo ? 'undid' : 'overwrote'} ${what} ${when}${value}`;
 }
 
-/** The values at the end of the capture. A key that DescribeConfigs doesn't return is left out, since its value is unknown. */
+/** The values at the end of the capture. Unknown ones are left out, such as that of a key which DescribeConfigs doesn't return. */
 export function endSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
-  const all = outcomesOf(cluster, changes).filter(({ last }) => !isMissing(last, cluster));
+  const all = outcomesOf(cluster, changes).filter(({ last }) => !isMissing(last, cluster) && !isLevelInDoubt(last, cluster));
   const [deleted, existing] = [all.filter(({ deletedAt }) => deletedAt !== null), all.filter(({ deletedAt }) => deletedAt === null)];
   return [existing.length > 0 && valuesAtEnd(cluster, existing), deletionSentence(deleted)];
 }

@@ -1,6 +1,7 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import { type ConfigChange, LOOK_BACK, mayHaveEffect } from '../../../configs/facts.ts';
 import { THE_END } from '../../../configs/level.ts';
+import { mayFollowAncestor } from '../../../configs/loggers.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
@@ -60,6 +61,12 @@ function differingDefaults({ configs }: Cluster, { resource, key, server, isSecr
     value !== null && /^\d+$/.test(broker) ? [[broker, value] as const] : [],
   );
   return unique(known, ([, value]) => canonical(value)).length > 1 ? known.sort(([one], [other]) => Number(one) - Number(other)) : [];
+}
+
+/** Whether a logger's level after a change may have ended with a later write to one of its ancestors. */
+export function isLevelInDoubt({ resource, key, to, at, server }: ConfigChange, { configs }: Cluster): boolean {
+  const loggers = resource.type === BROKER_LOGGER ? configs.get(resource.type, resource.name, server) : undefined;
+  return loggers !== undefined && mayFollowAncestor(loggers, { key, value: to.value, at }, THE_END);
 }
 
 /** Whether all these configs are as they were before, at the end of the capture. */

@@ -89,7 +89,9 @@ type Actor = (origin: Origin) => Message;
 function changeEvents({ cluster }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
   const sameAs = ({ by, resource, key, from, to, effect, op, edit }: ConfigChange) => {
     const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
-    const what = mayDeleteNothing ? 'any key' : [key, from.value, to, edit?.value];
+    // All loggers below a changed one follow it.
+    const isFollowingLogger = resource.type === BROKER_LOGGER && by === null;
+    const what = mayDeleteNothing ? 'any key' : [isFollowingLogger || key, from.value, to, edit?.value];
     return [by?.client.serial, resource.type, effect, op, what];
   };
   return grouped(changes, sameAs).map((alike) => ({

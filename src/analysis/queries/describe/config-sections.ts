@@ -185,7 +185,7 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
     families.toSorted(([one], [other]) => parentLoggers(one.key).length - parentLoggers(other.key).length),
     [
       { heading: 'logger', of: ([head]) => plain(visibleText(head.key)) },
-      { heading: 'level', of: ([head]) => level(head) },
+      { heading: 'level', of: ([head]) => (head.isOutdated ? message`${level(head) ?? '?'}, may have changed since` : level(head)) },
       { heading: 'loggers below it at that level', of: ([, family]) => (hasKey ? null : family.length - 1) },
       {
         heading: 'its parent',
