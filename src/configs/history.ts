@@ -13,7 +13,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isMisplaced } from '../protocol/schema/config-keys.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { BROKER } from '../protocol/schema/enums.ts';
+import { BROKER, TOPIC } from '../protocol/schema/enums.ts';
 import { ClusterLevels } from './cluster-levels.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect } from './facts.ts';
 import { KeyChanges } from './key-changes.ts';
@@ -130,8 +130,10 @@ export class ConfigHistory {
   #inheritedAt(resource: Resource, key: string, seen: ConfigValue, at: PacketPosition | null, server: Server): ConfigValue {
     const levels = this.levelsAt(server);
     const broker = levels.brokerOf(resource, { server });
-    if (seen.value !== null && !levels.mayHaveChanged(resource, key)) return seen;
-    return levels.inherited(resource, key, at === null ? THE_END : justAfter(at), [broker], true);
+    const isPast = at === null ? THE_END : justAfter(at);
+    if (seen.value === null || levels.mayHaveChanged(resource, key)) return levels.inherited(resource, key, isPast, [broker], true);
+    const isOfController = resource.type === TOPIC && !resource.descriptions.some(({ configs }) => configs.get(key));
+    return (isOfController && levels.defaultOfBrokers(resource, key, server, isPast)) || seen;
   }
 
   #placeOf({ resource, server }: Pick<ConfigChange, 'resource' | 'server'>): string {

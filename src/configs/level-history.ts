@@ -58,6 +58,8 @@ export class LevelHistory {
   readonly #servers: ConfigServers;
   /** By broker: what it last reported, and how many of the changes it is known to have applied. */
   readonly #views = new Map<string, { readonly report: Report; readonly applied: number }>();
+  /** How many of the changes later responses say nothing about. */
+  #forgotten = 0;
   /** The last request whose outcome is unknown, and which may therefore have changed this level. */
   #unconfirmed: Cause | null = null;
   /** The last report that may be of a lagging broker, or show an unseen change. */
@@ -154,6 +156,12 @@ export class LevelHistory {
     this.#doubts.push({ first: null, last: report.at });
   }
 
+  /** The state is unknown from here on, and the next response neither confirms nor contradicts the changes so far. */
+  forget(): void {
+    [this.#current, this.#forgotten] = [null, this.#changes.length];
+    this.#views.clear();
+  }
+
   /** A request that may have changed this level: it got no response, or it named the key by an alias. */
   mayHaveChanged(cause: Cause): void {
     this.#unconfirmed = cause;
@@ -168,7 +176,7 @@ export class LevelHistory {
     // If no broker has ever listed an accepted value, they may be hiding it. Its absence then doesn't mean that it was deleted.
     if (report.isAbsent && latest?.to.isSet && latest.shownAt === null) return false;
     const id = report.isOfController ? '' : this.#servers.of(report.server).id;
-    const { report: before = null, applied = 0 } = this.#views.get(id) ?? {};
+    const { report: before = null, applied = this.#forgotten } = this.#views.get(id) ?? {};
     if (latest !== undefined && applied < this.#changes.length && isUndecidable(report, latest) && !this.#isCorroborated(report, latest)) {
       this.#leaveUndecided(report, report.at);
       return true;

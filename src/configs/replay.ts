@@ -1,11 +1,12 @@
 import { compareTimes } from '../origin/instants.ts';
 import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { BROKER } from '../protocol/schema/enums.ts';
+import { BROKER, BROKER_LOGGER } from '../protocol/schema/enums.ts';
 import type { ConfigSet } from './config-set.ts';
 import { type ConfigResource, type ConfigWrite, type LogRecord, type ResourceDescription, writtenAt } from './facts.ts';
-import { type Level, NO_VALUE } from './level.ts';
+import { justBefore, type Level, NO_VALUE } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';
+import { mayFollowAncestor } from './loggers.ts';
 import { type Observation, observationsOf, varyingKeys } from './series.ts';
 import type { ConfigServers } from './servers.ts';
 import { timeOf, type Update, updatesOf } from './updates.ts';
@@ -94,6 +95,8 @@ class Replayer {
   readonly #mentioned = new Set<string>();
   /** Keys that have had a fact since the topic was last deleted. */
   readonly #shownSinceDeletion = new Set<string>();
+  /** The time of each logger's last fact. */
+  readonly #loggerTimes = new Map<string, PacketPosition>();
   /** The last complete description from each server. */
   readonly #listed = new Map<Server, ConfigSet>();
   /** How many complete descriptions of a broker have begun, and how many have ended. */
@@ -149,6 +152,7 @@ class Replayer {
     const others = replacesAll(write) ? [...this.#overridden].filter((key) => !named.has(key)) : [];
     for (const edit of [...edits, ...others.map(leftOut)].filter(({ key }) => !recorded.has(key))) {
       this.#mentioned.add(edit.key);
+      this.#followAncestors(edit.key, write.first);
       this.#update(edit.key, ({ history }) => (isApplied ? history.accepted({ write, edit }) : history.mayHaveChanged({ write, edit })));
     }
     if (!replacesAll(write) || !isApplied) return;
@@ -177,6 +181,7 @@ class Replayer {
     if (isListing) this.#listings.begun++;
     const entries = this.#keys.size < configs.entries.length ? [...this.#keys].flatMap((key) => configs.get(key) ?? []) : configs.entries;
     for (const entry of entries) {
+      this.#followAncestors(entry.key, at);
       this.#update(entry.key, (state) => {
         const value = reported(this.#resource, configs.effectiveValue(this.#resource, entry), entry.source);
         this.#mentioned.add(entry.key);
@@ -198,6 +203,14 @@ class Replayer {
     this.#listed.set(server, configs);
     this.#omitted('description', absent);
     this.#listings.ended++;
+  }
+
+  /** Call this before each fact of a logger. A write to one of its ancestors may have changed its level since the previous fact. */
+  #followAncestors(key: string, now: PacketPosition): void {
+    if (this.#resource.type !== BROKER_LOGGER) return;
+    const [history, at] = [this.#states.get(key)?.history, this.#loggerTimes.get(key)];
+    if (history && at && mayFollowAncestor(this.#resource, { key, value: history.state.value, at }, justBefore(now))) history.forget();
+    this.#loggerTimes.set(key, now);
   }
 
   #omitted(kind: 'request' | 'description', apply: (state: KeyState, key: string) => void): void {

@@ -5,10 +5,12 @@ import { scratchFile } from '../../helpers/scratch.ts';
 import { alter, captureOf, describe, describeAll, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { analysed } from '../rules/scene.ts';
 import { unstatedNames, wordingFaults } from '../rules/wording.ts';
+import { batch, produce } from '../traffic-lab.ts';
 import { create } from './topic-lab.ts';
 
 const [OWN, OF_BROKER, OF_CLUSTER, STATIC, DEFAULT, OF_LOGGER] = [1, 2, 3, 4, 5, 6];
 const [KEY, BROKER_KEY, HOUR, DAY, WEEK] = ['retention.ms', 'log.retention.ms', '3600000', '86400000', '604800000'];
+const MESSAGE_TOO_LARGE = 10;
 const INTERVAL = 'consumer.assignment.interval.ms';
 const ELECTIONS = 'unclean.leader.election.enable';
 
@@ -41,10 +43,10 @@ const CHILDREN = ['kafka.server.A', 'kafka.server.B', 'kafka.server.C'];
 const loggers = (at: number, value: string) =>
   describe(
     at,
-    'broker_logger:1',
+    'logger:1',
     ['kafka', ...CHILDREN].map((key) => ({ key, value, source: OF_LOGGER })),
   );
-const setLogger = (at: number, key: string, value: string | null) => write(at, 'broker_logger:1', key, value);
+const setLogger = (at: number, key: string, value: string | null) => write(at, 'logger:1', key, value);
 const followers = [broker(1, loggers(1, 'WARN'), setLogger(5, 'kafka', 'INFO'), loggers(9, 'INFO'))];
 const PAGE = ['describe', '--topic', 'orders'];
 const BROKERS = ['diff', '--left', 'broker:1', '--right', 'broker:2'];
@@ -121,17 +123,39 @@ const screens: readonly (readonly [about: string, command: string[], connections
   ['loggers that follow their ancestor are counted', ['timeline'], followers, /3 loggers in kafka.server/, /kafka.server.B/],
   [
     'loggers that follow their ancestor share an event',
-    ['describe', '--broker', '1'],
+    ['describe', 'broker', '1'],
     followers,
     /kafka.server.A, kafka.server.B and kafka.server.C of broker logger 1 changed/,
   ],
   [
     "a logger's level is in doubt after a write to root",
-    ['describe', '--broker', '1'],
+    ['describe', 'broker', '1'],
     [broker(1, loggers(1, 'WARN'), setLogger(5, 'root', 'INFO'))],
     /kafka WARN, may have changed since/,
   ],
   ['a new static value needs a restart', ['timeline'], [broker(2, retention(1, WEEK), retention(30, HOUR))], /file and a restart/],
+  [
+    'a deleted level has no values from before and after writes to an ancestor',
+    ['timeline', '--key', 'kafka.server.A'],
+    [
+      broker(
+        1,
+        loggers(1, 'FATAL'),
+        setLogger(5, 'kafka', null),
+        setLogger(10, 'kafka.server.A', null),
+        setLogger(15, 'kafka', 'INFO'),
+        loggers(20, 'INFO'),
+      ),
+    ],
+    /default client tool deleted the override, if there was one/,
+  ],
+  [
+    'a level that an ancestor overwrote was applied',
+    ['timeline', '--key', 'kafka.server.A'],
+    [broker(1, loggers(1, 'WARN'), setLogger(5, 'kafka.server.A', 'DEBUG'), setLogger(10, 'kafka', 'WARN'), loggers(90, 'WARN'))],
+    /DEBUG client tool set it/,
+    /no effect/,
+  ],
 ];
 
 for (const [about, command, connections, says, never] of screens) {
@@ -143,6 +167,16 @@ for (const [about, command, connections, says, never] of screens) {
     if (never) t.notRegex(text, never);
   });
 }
+
+test("inherited values: a finding has the brokers' default of a new topic", async (t) => {
+  const limit = { name: 'max.message.bytes', value: '1048588', readOnly: false, configSource: DEFAULT, isSensitive: false };
+  const refused = produce(9, { 'orders-0': { records: [batch(2, { valueBytes: 1500 })], errorCode: MESSAGE_TOO_LARGE } });
+  const found = await analysed([
+    nodes,
+    broker(1, read(1, 'broker:1', 'message.max.bytes', '1000'), create(5, {}, { configs: [limit] }), refused),
+  ]);
+  t.regex(found.map(({ row }) => row.text).join(), /max.message.bytes was 1,000 bytes/);
+});
 
 const allOfTopic = (at: number, value: string) => describeAll(at, 'topic:orders', [{ key: KEY, value, source: STATIC }]);
 const restart = (key: string, from: string, to: string) => broker(2, read(1, 'broker:2', key, from), read(30, 'broker:2', key, to));
