@@ -127,7 +127,7 @@ export class ConfigHistory {
   }
 
   /** A value that was seen without an override holds until a level below it changes. */
-  #inheritedAt(resource: Resource, key: string, seen: ConfigValue, at: PacketPosition | null, server: Server): ConfigValue {
+  #inheritedAt(resource: ConfigResource, key: string, seen: ConfigValue, at: PacketPosition | null, server: Server): ConfigValue {
     const levels = this.levelsAt(server);
     const broker = levels.brokerOf(resource, { server });
     const isPast = at === null ? THE_END : justAfter(at);

@@ -56,7 +56,7 @@ export function isOfFile({ source }: Pick<ConfigValue, 'source'>): boolean {
 }
 
 /** Whether both values of a change lie below the dynamic levels, which no request can change. */
-export function isStaticChange({ from, to }: { readonly from: ConfigValue; readonly to: ConfigValue }): boolean {
+export function isStaticChange({ from, to }: Record<'from' | 'to', Pick<ConfigValue, 'source'>>): boolean {
   return isOfFile(from) && isOfFile(to);
 }
 

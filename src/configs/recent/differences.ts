@@ -30,9 +30,12 @@ export interface ConfigDifference {
   readonly kind: 'change' | 'overlap' | 'other-server';
   /** The title of the resource. */
   readonly resource: string;
+  readonly resourceType: number;
   /** The key of the config, also if the difference is in a synonym. */
   readonly key: string;
   readonly isSynonym: boolean;
+  /** The config as the later response has it. */
+  readonly config: ShownValue | null;
   /** Null if that response didn't list the key or the synonym. */
   readonly before: ShownValue | null;
   readonly after: ShownValue | null;

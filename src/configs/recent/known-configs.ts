@@ -93,7 +93,17 @@ export class KnownConfigs {
       const kind = !isOwn ? 'other-server' : overlaps(first, seen) ? 'overlap' : 'change';
       const add = (isSynonym: boolean, old: ShownValue | null, now: ShownValue | null, since: ResponseRef) => {
         if (isOwn || since.serverId !== seen.serverId)
-          differences.push({ kind, resource: resource.title, key, isSynonym, before: old, after: now, since });
+          differences.push({
+            kind,
+            resource: resource.title,
+            resourceType: resource.type,
+            key,
+            isSynonym,
+            config: after,
+            before: old,
+            after: now,
+            since,
+          });
       };
       if (differ(before, after)) add(false, before, after, kind === 'overlap' ? first : last);
       // Later responses may have had no synonyms, so only the first one is known to have had these.

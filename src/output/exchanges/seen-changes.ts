@@ -2,9 +2,12 @@ import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
 import { visibleText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText, many } from '../../base/text/quantities.ts';
+import { loggersText } from '../../configs/loggers.ts';
 import type { ConfigDifference, ResponseRef } from '../../configs/recent/differences.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
+import { isStaticChange } from '../../configs/values.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { differingTexts, originText } from './config-rows.ts';
 import { INDENT, STEP, textLines, type View } from './view.ts';
 
@@ -22,10 +25,13 @@ interface History {
   readonly server: string;
   readonly cluster: number | null;
   readonly resource: string;
+  readonly isLogger: boolean;
   readonly key: string;
   readonly initial: string;
   readonly steps: { readonly value: string; readonly number: number }[];
   count: number;
+  /** One of the changes is of a level that each broker has for itself. */
+  isOfOneBroker: boolean;
 }
 
 /** The values that several servers reported for one config. Either it changed between their responses, or they disagree. */
@@ -43,6 +49,7 @@ type Entry = readonly [heading: string, values: string];
 export class SeenChanges {
   readonly #histories = new Map<string, History>();
   readonly #disagreements = new Map<string, Disagreement>();
+  readonly #servers = new Set<string>();
   readonly #limit: MemoryLimit;
   #hasSeveralClusters = false;
 
@@ -52,22 +59,36 @@ export class SeenChanges {
 
   add(differences: readonly ConfigDifference[], { number, exchange, cluster }: DecodedExchange): void {
     this.#hasSeveralClusters ||= Boolean(cluster?.number);
+    const { server } = exchange.connection;
+    if (!this.#servers.has(server) && this.#limit.reserve(server)) this.#servers.add(server);
     for (const difference of differences) {
       if (difference.kind === 'change') this.#addChange(difference, number, cluster?.number ?? null);
-      else if (difference.kind === 'other-server' && !difference.isSynonym)
-        this.#addDisagreement(difference, number, exchange.connection.server);
+      else if (difference.kind === 'other-server' && !difference.isSynonym) this.#addDisagreement(difference, number, server);
     }
   }
 
   #addChange(difference: ConfigDifference, number: number, cluster: number | null): void {
-    const { resource, since } = difference;
+    const { resource, resourceType, since } = difference;
+    const isLogger = resourceType === BROKER_LOGGER;
     const [initial, value] = stepTexts(difference);
     const key = keyText(difference);
     const id = JSON.stringify([since.serverId, resource, key]);
     if (!this.#histories.has(id) && this.#limit.reserve(id, id.length))
-      this.#histories.set(id, { server: since.server, cluster, resource, key, initial, steps: [], count: 0 });
+      this.#histories.set(id, {
+        server: since.server,
+        cluster,
+        resource,
+        isLogger,
+        key,
+        initial,
+        steps: [],
+        count: 0,
+        isOfOneBroker: false,
+      });
     const history = this.#histories.get(id);
-    if (history !== undefined) history.steps[Math.min(history.count++, LISTED_STEPS - 1)] = { value, number };
+    if (history === undefined) return;
+    history.steps[Math.min(history.count++, LISTED_STEPS - 1)] = { value, number };
+    history.isOfOneBroker ||= isOfOneBroker(difference);
   }
 
   #addDisagreement(difference: ConfigDifference, number: number, server: string): void {
@@ -93,20 +114,29 @@ export class SeenChanges {
     ];
   }
 
-  /** Resources with the same changes, which they mostly inherit from a broker, share one entry. */
+  /** Resources with the same changes, which they mostly inherit from a broker, share one entry. So do the loggers of one broker. */
   #changeEntries(): Entry[] {
     const byConfig = grouped(this.#histories.values(), ({ resource, key }) => [resource, key]);
     const distinct = byConfig.flatMap((onePerServer) => {
       const variants = grouped(onePerServer, (history) => [history.cluster ?? 0, valuesOf(history)]);
       return variants.map((variant) => {
         const mayBeSeveralClusters = this.#hasSeveralClusters || (variant.length > 1 && variant.some(({ cluster }) => cluster === null));
-        const where = variants.length > 1 || mayBeSeveralClusters ? ` at ${variant.map(({ server }) => server).join(', ')}` : '';
+        const mayDiffer = variant[0].isOfOneBroker && variant.length < this.#servers.size;
+        const where =
+          variants.length > 1 || mayBeSeveralClusters || mayDiffer ? ` at ${variant.map(({ server }) => server).join(', ')}` : '';
         return { ...variant[0], where, hasOthers: where !== '' && variant.length > 1 };
       });
     });
-    return sharedLast(grouped(distinct, (history) => [history.key, history.where, valuesOf(history)])).map((same) => {
+    const entries = grouped(distinct, (history) => [
+      history.isLogger ? [history.resource, history.steps] : history.key,
+      history.where,
+      valuesOf(history),
+    ]);
+    return sharedLast(entries).map((same) => {
       const [history] = same;
-      return [`${resourcesText(same)}${history.where}: ${history.key}`, historyText(history, same.length > 1 || history.hasOthers)];
+      const key = history.isLogger && same.length > 1 ? loggersText(same.map((each) => each.key)) : history.key;
+      const isOfSeveral = (same.length > 1 && !history.isLogger) || history.hasOthers;
+      return [`${resourcesText(same)}${history.where}: ${key}`, historyText(history, isOfSeveral)];
     });
   }
 
@@ -151,9 +181,17 @@ function valuesOf({ initial, steps, count }: History): unknown[] {
   return [initial, count, ...steps.map(({ value }) => value)];
 }
 
-function keyText({ key, isSynonym, before, after }: ConfigDifference): string {
+/** Whether a topic or group changed with the file or the own dynamic config of the broker that described it. */
+function isOfOneBroker({ resourceType, before: from, after: to }: ConfigDifference): boolean {
+  if (resourceType === BROKER || from === null || to === null) return false;
+  return isStaticChange({ from, to }) || from.source === DYNAMIC_BROKER_CONFIG || to.source === DYNAMIC_BROKER_CONFIG;
+}
+
+function keyText({ key, isSynonym, config, before, after }: ConfigDifference): string {
   const synonym = isSynonym ? (after ?? before) : null;
-  return synonym === null ? visibleText(key) : `${visibleText(synonym.key)} (${originText(synonym)}), which ${visibleText(key)} overrides`;
+  if (synonym === null) return visibleText(key);
+  const level = config !== null && synonym.key === key ? ` (${originText(config)})` : '';
+  return `${visibleText(synonym.key)} (${originText(synonym)}), which ${visibleText(key)} overrides${level}`;
 }
 
 /** The old and the new value. If they read the same, their sources are added. */

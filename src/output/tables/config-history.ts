@@ -2,7 +2,7 @@ import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.
 import { loggersText } from '../../configs/loggers.ts';
 import { type Change, isReload } from '../../configs/wording.ts';
 import { hostOf } from '../../contract/address.ts';
-import type { HistoryRow } from '../../contract/rows.ts';
+import type { HistoryRow, PacketRef } from '../../contract/rows.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
@@ -20,7 +20,12 @@ export interface ConfigHistory {
  * time.
  */
 export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
-  const single = grouped(rows, ({ clusterId, resourceType, resourceName, key }) => [clusterId, resourceType, resourceName, key]);
+  const single = grouped(datedByRequests(rows), ({ clusterId, resourceType, resourceName, key }) => [
+    clusterId,
+    resourceType,
+    resourceName,
+    key,
+  ]);
   const alike = grouped(single, (steps) =>
     steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter, deleted }) => {
       const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
@@ -45,6 +50,16 @@ export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
     return { key: keys.length > 1 ? loggersText(keys) : group[0][0].key, steps: group[0], resources };
   });
   return histories.sort((one, other) => rankOf(one) - rankOf(other));
+}
+
+/** An inherited change may have begun before the request that it names. Where another row has that request, it gets that row's time. */
+function datedByRequests(rows: readonly HistoryRow[]): HistoryRow[] {
+  const idOf = ({ capture, packet }: PacketRef) => `${packet} ${capture}`;
+  const times = new Map(rows.flatMap(({ by, notBefore }) => by.map((cause) => [idOf(cause), notBefore] as const)));
+  return rows.map((row) => {
+    const notBefore = row.by.length === 0 && row.inherited[0] && times.get(idOf(row.inherited[0]));
+    return notBefore ? { ...row, notBefore } : row;
+  });
 }
 
 /** A row in the form that configs/wording.ts puts into words. */

@@ -156,6 +156,13 @@ const screens: readonly (readonly [about: string, command: string[], connections
     /DEBUG client tool set it/,
     /no effect/,
   ],
+  ['the closing list counts loggers', [], followers, /Changes seen in these responses broker logger 1: 4 loggers in kafka WARN → INFO/],
+  [
+    'the closing list names the broker of a static value',
+    [],
+    [broker(1, retention(2, WEEK, STATIC, 'other')), broker(2, retention(1, WEEK), retention(30, HOUR))],
+    /topic orders at 10.0.0.2:9092: retention.ms/,
+  ],
 ];
 
 for (const [about, command, connections, says, never] of screens) {
