@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import type { CapturePoint } from './capture-point.ts';
 import type { DescribePage, Section } from './description.ts';
 import type { FindingRow } from './rows.ts';
 
@@ -24,6 +25,8 @@ export function unlinked(text: LinkedText): string {
 export type Values = readonly (number | null)[];
 
 export interface Overview {
+  /** Null unless the capture was taken at one broker of several. */
+  readonly capturedAt: CapturePoint | null;
   /** The boundaries of the intervals of the time axis. Empty if the packets have no timestamps. */
   readonly edges: readonly number[];
   readonly findings: readonly OverviewFinding[];

@@ -1,6 +1,7 @@
 import type { Side } from '../diagnostics.ts';
 import type { ForeignProtocol } from '../pipeline/kafka/foreign-protocol.ts';
 import type { CertificateFacts, TlsReason } from '../pipeline/tls/tls-facts.ts';
+import type { CapturePoint } from './capture-point.ts';
 import type { FindingCode, FindingSeverity } from './findings.ts';
 import type { LoadRow } from './load-row.ts';
 import type { PathRow } from './path-row.ts';
@@ -79,6 +80,8 @@ export interface CaptureRow {
   readonly groups: Count;
   /** How many of `connections.tls` got no TLS response, so that there is nothing to decrypt; absent if there are none. */
   readonly tlsUnanswered?: Count;
+  /** Present if the capture was taken at one broker of several. */
+  readonly capturedAt?: CapturePoint;
 }
 
 /** The requests of one API. */

@@ -18,6 +18,7 @@ import { captureInputs, type GivenCapture } from '../base/platform/given-capture
 import { inputName } from '../base/platform/open-source.ts';
 import { filterWords } from '../base/text/filter-words.ts';
 import type { DescribePage, DescribeRow } from '../contract/description.ts';
+import type { Message } from '../contract/message.ts';
 import type { SummaryRecord } from '../contract/records.ts';
 import { FilterError } from '../errors.ts';
 import { Filter } from '../filters/filter.ts';
@@ -58,6 +59,8 @@ export interface DescribeAnswer extends Answer<DescribeRow> {
   readonly subject: Filter | null;
   /** Call this after the captures have been read. */
   pages(record: SummaryRecord, style: PageStyle): DescribePage[];
+  /** Where to capture instead, if the subject is a group that was not found. */
+  missingGroupHints(): Message[];
 }
 
 /** Prepares one pass for `describe`. `captures` are the captures' names. Throws a `FilterError` for an invalid filter. */
@@ -92,6 +95,8 @@ export function describeAnswer(
     // Records are chosen, and matched with their followers, by the topic's name, so the names of topic ids are looked for ahead.
     ...(hasReplicas && { namesTopics: true }),
     subject: choice.filter,
+    missingGroupHints: () =>
+      scope.missingGroupHints([...details.coordinators.values()].filter(({ group }) => choice.hasResource(GROUP, group))),
     rows(record) {
       withInferredNodeIds(pass.observer.finish(record));
       return describeRows(query, choice);

@@ -1,10 +1,14 @@
-import { indexed } from '../../base/collections.ts';
+import { indexed, unique } from '../../base/collections.ts';
 import { isLoopback } from '../../contract/address.ts';
+import type { CapturePoint } from '../../contract/capture-point.ts';
 import type { Server } from '../../origin/server.ts';
-import { brokerAt, brokerCount } from '../entities/brokers.ts';
-import { committedOffsetsOf } from '../entities/offsets.ts';
+import { descriptions } from '../entities/assignments.ts';
+import { type Broker, brokerAt, brokerCount, hasSeveralClusters, isController, sharedAddressesOf } from '../entities/brokers.ts';
+import { memberships } from '../entities/memberships.ts';
+import { committedOffsetsOf, offsetsByGroup } from '../entities/offsets.ts';
 import { flowsOf } from '../entities/topics.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
+import { paths } from './network/paths.ts';
 
 // Decides where the capture was taken. A capture on a server's host has the requests of all clients to that server, and a capture on a
 // client's host has that client's requests to all servers. No packet says where it was captured, so this is inferred from the hosts.
@@ -18,9 +22,51 @@ export function isCapturedAtServer(cluster: Cluster, server: Server): boolean {
 export const wouldShowAllBrokers = derived((cluster) => {
   const clientHosts = new Set(Array.from(cluster.profiles.all(), ({ client }) => client.host));
   if (clientHosts.size === 1 && ![...clientHosts].some(isLoopback)) return true;
+  // The other brokers respond in a capture at one broker too, but only to that broker.
+  if (capturedBroker(cluster) !== null) return false;
   const responding = new Set(Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server)));
   return responding.size >= brokerCount(cluster);
 });
+
+/**
+ * The broker at which the capture was taken, if its cluster has others: its host is an end of every path, and several hosts connect to it.
+ * Always null without TCP analysis.
+ */
+export const capturedBroker = derived((cluster): Broker | null => {
+  if (brokerCount(cluster) < 2 || hasSeveralClusters(cluster) || sharedAddressesOf(cluster).length > 0) return null;
+  const all = [...paths(cluster).values()];
+  const remote = all.filter(({ host, server }) => host !== server.host);
+  const [home, incoming = []] =
+    [...indexed(remote, ({ server }) => server.host)].find(([, to]) => to.some(({ host }) => host !== to[0].host)) ?? [];
+  if (home === undefined) return null;
+  const isLocal = (host: string) => host === home || (isLoopback(host) && !isLoopback(home));
+  if (!all.every(({ host, server }) => isLocal(host) || isLocal(server.host))) return null;
+  // On one host, the clients of several brokers may have the brokers' own address.
+  const servers = isLoopback(home) ? all.filter(({ server }) => server.host === home) : incoming;
+  const brokers = unique(servers, ({ server }) => brokerAt(cluster, server));
+  const [only = null, other] = brokers.filter((broker) => broker.nodeId !== null && !isController(cluster, broker));
+  return other === undefined ? only : null;
+});
+
+/** What the {@link capturedBroker} leads and coordinates, which is what the capture can show. */
+export const capturePoint = derived((cluster): CapturePoint | null => {
+  const broker = capturedBroker(cluster);
+  if (broker === null || broker.nodeId === null) return null;
+  const isHere = (server: Server) => brokerAt(cluster, server) === broker;
+  const groups = new Set([
+    ...[...memberships(cluster)].flatMap(([group, { latest }]) => (isHere(latest.server) ? group : [])),
+    ...[...descriptions(cluster)].flatMap(([group, { members, origin }]) => (members.length > 0 && isHere(origin.server) ? group : [])),
+    ...[...offsetsByGroup(cluster)].flatMap(([group, [{ server }]]) => (isHere(server) ? group : [])),
+  ]);
+  const { led, listed, isAll } = cluster.topics.countLedBy(broker.nodeId);
+  return { broker: broker.nodeId, leads: listed > 0 ? led : null, partitions: isAll ? listed : null, groups: groups.size };
+});
+
+/** The {@link capturedBroker}, if the capture lacks this client's requests to the other brokers. It has all those of the broker's own host. */
+export function onlyBrokerOf(cluster: Cluster, { host }: { readonly host: string }): Broker | null {
+  const broker = capturedBroker(cluster);
+  return broker === null || broker.servers.some((server) => server.host === host) ? null : broker;
+}
 
 /** This uses only the requests that `traffic` reads, and no TCP analysis, so that `traffic` and `summary` decide alike. */
 const hostsWithSeveralClientHosts = derived((cluster) => {

@@ -72,6 +72,8 @@ interface KnownTopic {
 export class Topics extends PerClusterStore {
   /** Whether a packet is before `--until`. The times at which a state was repeated are too many to keep for the query. */
   isInWindow: (at: PacketPosition) => boolean = () => true;
+  /** Whether a Metadata response listed all topics. */
+  hasListedAll = false;
   /** Changes of a partition's leader, leader epoch, ISR or replicas. */
   readonly changes = this.list<PartitionChange>('changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
   readonly countIncreases = this.list<CountIncrease>('changes of partition counts', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
@@ -227,6 +229,20 @@ export class Topics extends PerClusterStore {
       if (topic !== undefined && (which !== 'eventful' || this.#hasSeveralLeaders(topic, partition, server)))
         yield { topic, partition, server };
     }
+  }
+
+  /** Of the partitions that responses listed, how many a node leads. `isAll` says that the cluster has no other partitions. */
+  countLedBy(nodeId: number): { readonly led: number; readonly listed: number; readonly isAll: boolean } {
+    // A topic may also have states under its id, from before its name was known.
+    const counts: number[] = [];
+    let [led, listed] = [0, 0];
+    for (const { serial, partitionCount } of this.#topics.values()) {
+      counts[serial] = partitionCount ?? 0;
+      listed += partitionCount ?? 0;
+    }
+    for (const [key, { leader }] of this.#states) if (leader === nodeId && counts[partsOf(key)[0]]) led++;
+    const hasDropped = this.limits.dropped.has('topics') || this.limits.dropped.has('states of partitions');
+    return { led, listed, isAll: this.hasListedAll && !hasDropped };
   }
 
   /** Distinguishes topics with the same name in different clusters. Later messages may change it, so it must not be stored. */

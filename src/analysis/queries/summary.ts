@@ -17,6 +17,7 @@ import { clusterIdOf } from '../entities/brokers.ts';
 import { oriented } from '../entities/connections.ts';
 import { resolvedFailure } from '../entities/failures.ts';
 import { hintOf } from '../findings/wording/hints.ts';
+import { capturePoint } from '../inference/capture-point.ts';
 import { exposuresOf } from '../inference/connections/exposures.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
@@ -68,7 +69,9 @@ function captureRow(cluster: Cluster, record: SummaryRecord, { totals }: Traffic
   const seconds = ratio(elapsed(cluster.capture.start, cluster.capture.end), 1000, 6);
   const [clusters, { withoutBeginning }] = [[...cluster.brokers.clusterIds.keys()], cluster.connections];
   const read = { packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost };
-  return { type: 'capture', ...read, clusters, withoutBeginning, ...totals, ...(tlsUnanswered !== undefined && { tlsUnanswered }) };
+  const capturedAt = capturePoint(cluster);
+  const optional = { ...(tlsUnanswered !== undefined && { tlsUnanswered }), ...(capturedAt && { capturedAt }) };
+  return { type: 'capture', ...read, clusters, withoutBeginning, ...totals, ...optional };
 }
 
 function apiRows({ requests: { apis } }: CountingStores): ApiRow[] {

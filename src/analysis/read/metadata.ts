@@ -79,6 +79,7 @@ export const partitionStates: Reader = {
     const nodeIds = listed.map(({ nodeId }) => nodeId);
     const withListener = listed.length === 0 ? null : cluster.brokers.listedTogether([...byAddress.keys()], nodeIds);
     readTopics(exchange, withListener, cluster);
+    cluster.topics.hasListedAll ||= response !== null && asksForAllTopics(exchange);
   },
   DescribeTopicPartitions(exchange, cluster) {
     readTopics(exchange, null, cluster, exchange.response?.nextCursor?.topicName);
@@ -86,6 +87,11 @@ export const partitionStates: Reader = {
   LeaderAndIsr: readDecisions,
   UpdateMetadata: readDecisions,
 };
+
+/** In version 0, an empty list asks for all topics. */
+export function asksForAllTopics({ request, decoded }: ReadExchange<'Metadata'>): boolean {
+  return request?.topics === null || (decoded.exchange.apiVersion === 0 && request?.topics?.length === 0);
+}
 
 /** With ZooKeeper, the controller sends each change to the brokers. They reject the requests of a former controller. */
 function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>, { topics }: Cluster): void {

@@ -3,6 +3,7 @@
 // that shows it (`suggestion.ts`). `read/matcher.ts` records which exchanges match, and counts them a second time. When a store of the
 // model is full, it drops the entries that match the filter last (`model/bounded.ts`).
 
+import type { Message } from '../../contract/message.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
@@ -12,7 +13,9 @@ import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import { type CaptureState, Cluster } from '../model/cluster.ts';
 import { type CountingStores, emptyCounts } from '../model/counts.ts';
+import type { Coordinator } from '../model/details/details.ts';
 import { Matches } from './matches.ts';
+import { missingGroupHints } from './missing-group.ts';
 import { resourceOf } from './names.ts';
 
 /** A network event that is not an exchange, such as a connection. A missing member matches any filter. */
@@ -83,6 +86,11 @@ export class Scope {
     if (filter.window !== null && this.span.start === null) return true;
     if (filter.isNetworkOnly && cluster.connections.watched.facts().some((each) => this.hasOccurrence(each))) return false;
     return (exchanges !== null && matches.servers.size === 0) || filter.misses.some(({ hasMatched }) => !hasMatched);
+  }
+
+  /** For a filter whose group is not in the capture. A method, so that the main command doesn't load the analysis with its hints. */
+  missingGroupHints(named: readonly Coordinator[] = []): Message[] {
+    return missingGroupHints(this.cluster, named);
   }
 
   /** Whether a packet position from the model belongs to a matching exchange. */

@@ -14,6 +14,7 @@ import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { brokerAt, hasSeveralClusters } from '../entities/brokers.ts';
 import { resolved } from '../entities/connections.ts';
 import { serverAt } from '../entities/servers.ts';
+import { onlyBrokerOf } from '../inference/capture-point.ts';
 import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { lacksPackets } from '../inference/coverage.ts';
 import { stalls } from '../inference/network/paths.ts';
@@ -55,6 +56,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
       hasForeignResets: foreign.has(hostOf(client)),
       departed: step.memberStreams?.flatMap((stream) => departed.get(stream) ?? [])[0],
       lacksOffsetAgain: findingNoOffsetAgain.has(step),
+      onlyBroker: step.pauseMillis > 0 ? (onlyBrokerOf(cluster, { host })?.nodeId ?? null) : null,
     };
     const text = joined('; ', stepText(step, traceFacts), isLong && `sent ${durationText(waited)} before the end`);
     const row: StepRow = {

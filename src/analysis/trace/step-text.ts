@@ -27,10 +27,12 @@ export interface TraceFacts {
   readonly departed: Member | undefined;
   /** For an OffsetFetch: an earlier step of the client found no committed offset either. */
   readonly lacksOffsetAgain: boolean;
+  /** The node id of the only broker whose requests from this client the capture has; null if it may have all. */
+  readonly onlyBroker: number | null;
 }
 
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
-export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAgain }: TraceFacts): string {
+export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAgain, onlyBroker }: TraceFacts): string {
   const { entry, count, first, last, notes, restarts, pauseMillis, isRecurring, maxLatencyMillis } = step;
   const { connectionEvent, transfer, description, apiKey, isLate } = entry;
   const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
@@ -44,7 +46,7 @@ export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAg
     step.aborts && abortsText(step.aborts),
     step.timing?.text(transfer?.kind, isRecurring),
     isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,
-    pauseMillis > 0 && `after a pause of ${durationText(pauseMillis)}`,
+    pauseMillis > 0 && `after a pause of ${durationText(pauseMillis)}${onlyBroker === null ? '' : ` at broker ${onlyBroker}`}`,
     entry.remark,
     isRecurring && 'recurring',
   );

@@ -40,7 +40,7 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
         `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
         `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,
       ];
-      run.note(hasPage ? onlyOnPage : nothingMatches(answer.subject, record, run));
+      run.note(hasPage ? onlyOnPage : nothingMatches(answer.subject, record, run, answer.missingGroupHints()));
     }
     await printAnswer(run, parsed, { ...answer, rows }, () => '');
   });
@@ -73,7 +73,7 @@ async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, reco
     span: `${cells.times.isPart ? 'Part of the capture' : 'Capture'}: ${cells.times.span()}`,
     text: (message: Message) => run.redactor?.message(message) ?? messageText(message),
   };
-  const missing = pages.length === 0 && answer.subject ? nothingMatches(answer.subject, record, run) : [];
+  const missing = pages.length === 0 && answer.subject ? nothingMatches(answer.subject, record, run, answer.missingGroupHints()) : [];
   const texts = pages.map((page) => showDescription(page, view, printer, cells));
   run.writer.buffer.utf8(texts.join('\n') + missing.map((line) => printer.text(cells.plain(line))).join(''));
   run.writer.recordEnded();

@@ -2,6 +2,7 @@ import type { Scope } from '../../analysis/scope/scope.ts';
 import { filterWords, type OptionWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import { counted } from '../../base/text/quantities.ts';
+import { type Message, messageText } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import type { Filter } from '../../filters/filter.ts';
@@ -47,14 +48,19 @@ function spaceHints({ clientId, principal, group, resource, topic, key }: Filter
 export function noMatchLines(scope: Scope, run: Run): string[] {
   const { filter } = scope;
   const { record } = scope.cluster.capture;
-  return filter === null || !record?.packets || !scope.matchesNothing ? [] : nothingMatches(filter, record, run);
+  if (filter === null || !record?.packets || !scope.matchesNothing) return [];
+  const isNameMissing = filter.misses.some(({ hasMatched }) => !hasMatched);
+  return nothingMatches(filter, record, run, isNameMissing ? scope.missingGroupHints() : []);
 }
 
-export function nothingMatches(filter: Filter, record: SummaryRecord, run: Run): string[] {
+/** `groupHints` are printed if the filter names a group. */
+export function nothingMatches(filter: Filter, record: SummaryRecord, run: Run, groupHints: readonly Message[]): string[] {
   const tls = undecryptedCount(record);
+  const namesGroup = filter.options.group !== undefined || /(^|,)group:/i.test(filter.options.resource ?? '');
   return [
     `Nothing matches ${filterText(filter, run)}.`,
     ...filterHints(filter, record, run),
+    ...(namesGroup ? groupHints.map((hint) => run.redactor?.message(hint) ?? messageText(hint)) : []),
     ...(tls === 0 || filter.isNetworkOnly ? [] : [`Not searched: ${counted(tls, 'TLS connection')} (see --keylog).`]),
   ];
 }

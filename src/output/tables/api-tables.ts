@@ -1,25 +1,29 @@
 import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
+import { capturePointText } from '../../contract/capture-point.ts';
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/rows.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { edgeBytes, lossTexts } from '../losses.ts';
 import { safeText } from '../safe-text.ts';
+import { columnsOf } from '../text.ts';
 import type { Cells } from './cells.ts';
 import type { Cell, Table } from './table.ts';
 import { type ColumnOf, tableOf } from './table-of.ts';
 
 const EXTRA_NUMBER = { isNumber: true, isExtra: true };
 
-/** The heading of `summary`: what was read, and what was lost or not decrypted. */
-export function captureTexts(row: CaptureRow, cells: Cells): Cell[] {
-  const { packets, bytes, connections, clusters } = row;
+/** The heading of `summary`: where the capture was taken, what was read, and what was lost or not decrypted. */
+export function captureTexts(row: CaptureRow, cells: Cells, width: number | null): Cell[] {
+  const { packets, bytes, connections, clusters, capturedAt } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
   const others = connections.other === 0 ? '' : `, ${countText(connections.other)} without Kafka data`;
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
-  return [
-    cells.heading(`${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`),
-    cells.plain(kafka + others + cluster),
-    ...unseenTexts(row).map((text) => cells.plain(text)),
-  ];
+  const read = `${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`;
+  const unseen = unseenTexts(row).map((text) => cells.plain(text));
+  if (capturedAt === undefined) return [cells.heading(read), cells.plain(kafka + others + cluster), ...unseen];
+  // The heading keeps to two lines. A capture at one broker has only one cluster, so its id matters least.
+  const longestFirst = [kafka + others + cluster, kafka + others, kafka].map((more) => `${read}, ${more}`);
+  const second = longestFirst.find((text) => width === null || columnsOf(text) <= width) ?? read;
+  return [cells.heading(capturePointText(capturedAt).replace('at', 'At')), cells.plain(second), ...unseen];
 }
 
 /** What the start and the end of the capture cut off. That is usually harmless, but the bytes may also have been stuck in the network. */

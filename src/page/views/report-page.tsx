@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import { interned } from '../../base/collections.ts';
 import { bytesText, durationText, many } from '../../base/text/quantities.ts';
+import { capturePointText } from '../../contract/capture-point.ts';
 import { isBlank } from '../../contract/description.ts';
 import type { SubjectKey, SubjectPage } from '../../contract/overview.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
@@ -99,6 +100,7 @@ function Header() {
           <span>
             {report.edges.length === 0 ? 'no times' : `${day(axis.start)}, ${spanText(axis)} UTC (${durationText(axis.end - axis.start)})`}
           </span>
+          {report.capturedAt && <span>{capturePointText(report.capturedAt)}</span>}
           <span>
             {many(packets, 'packet')}, {bytesText(bytes)}
           </span>

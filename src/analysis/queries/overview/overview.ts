@@ -10,6 +10,7 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { PacketNames } from '../../../origin/instants.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
+import { capturePoint } from '../../inference/capture-point.ts';
 import { pathFaults } from '../../inference/network/path-faults.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -41,6 +42,7 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
   const describes = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
   const showsBytes = pathFaults(cluster).length > 0 || Boolean(cluster.capture.record?.connections.tls);
   return {
+    capturedAt: capturePoint(cluster),
     edges: context.axis.millis,
     findings,
     failures: context.take(otherFailures(options.scope, found), MAX_PAGE_ROWS, 'failure').map((each) => failureOf(context, each)),

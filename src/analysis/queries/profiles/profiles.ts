@@ -31,7 +31,7 @@ export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNa
   const facts = factsOf(cluster, profile);
   const { writes, reads, stages } = facts;
   const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
-  const found = [...workLines(cluster, facts), ...timeLines(profile), ...progressLines(cluster, facts)];
+  const found = [...workLines(cluster, facts), ...timeLines(cluster, profile), ...progressLines(cluster, facts)];
   const lines = found.map(({ text, brief, traits }) => ({
     text: sentence(text),
     brief: brief?.length ? sentence(brief) : (brief ?? null),

@@ -13,7 +13,7 @@ import {
 import { connectionsOf } from '../../entities/connections.ts';
 import { countResponses } from '../../entities/failures.ts';
 import * as say from '../../findings/say.ts';
-import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import { onlyBrokerOf, wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { reportedFailures } from '../../inference/requests/triage.ts';
@@ -121,9 +121,13 @@ function endingOf(cluster: Cluster, { profile, members }: ClientFacts, isWithout
   const { client, lifeCycle, latestDelivery } = profile;
   const { end, latest } = lifeCycle;
   const until = capturedUntil(cluster, latest.server);
+  // A client may go on with the other brokers, and close a connection that it no longer uses. But a member needs its coordinator.
+  const broker = members.length === 0 ? onlyBrokerOf(cluster, client) : null;
   if (end === null) {
     const silence = elapsed(latest.last, until);
     if (!(silence > SILENCE_MILLIS && wouldShowClosing(cluster) && wouldShow(cluster, latest, latest.last, until))) return null;
+    if (broker)
+      return line(message`sent nothing to ${say.broker(broker)} in the last ${say.duration(silence)}; it may have used other brokers`);
     const where = wouldShowAllBrokers(cluster) ? '' : ' to the captured brokers';
     return line(message`sent nothing${where} in the last ${say.duration(silence)} of the capture`, 'silent');
   }
@@ -135,6 +139,7 @@ function endingOf(cluster: Cluster, { profile, members }: ClientFacts, isWithout
   if (end.by === 'server') return line(message`the broker closed ${last}${when}`, 'ended');
   const all = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
   if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${all}${when}`, 'ended');
+  if (broker) return line(message`closed ${all} to ${say.broker(broker)}${when}`);
   if (!isWithoutLeaving) return line(message`closed ${all}${when}`, 'ended');
   const sinceRecords = elapsed(latestDelivery?.last ?? null, end.at);
   const isRightAfter = sinceRecords >= 0 && sinceRecords < RIGHT_AFTER_MILLIS;

@@ -4,7 +4,10 @@ import { message, plain } from '../../../contract/message.ts';
 import type { RequestTiming } from '../../../contract/profile-row.ts';
 import { apiNames, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
+import type { Broker } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
+import { onlyBrokerOf } from '../../inference/capture-point.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Profile } from '../../model/profiles.ts';
 import type { RequestTimeBreakdown } from '../../model/time-breakdown.ts';
 import { type Line, line } from './line.ts';
@@ -33,12 +36,13 @@ export function timingOf(apiKey: number, breakdown: RequestTimeBreakdown): Reque
   };
 }
 
-export function timeLines({ timeBreakdowns }: Profile): Line[] {
-  return [...timeBreakdowns].flatMap(([apiKey, breakdown]) => (breakdown.connections === 0 ? [] : timeLine(apiKey, breakdown)));
+export function timeLines(cluster: Cluster, { client, timeBreakdowns }: Profile): Line[] {
+  const broker = onlyBrokerOf(cluster, client);
+  return [...timeBreakdowns].flatMap(([apiKey, breakdown]) => (breakdown.connections === 0 ? [] : timeLine(apiKey, breakdown, broker)));
 }
 
-/** `One Produce every 1.0 s (mean): 16 ms at the broker, 1.0 s until the next one` */
-function timeLine(apiKey: number, breakdown: RequestTimeBreakdown): Line | [] {
+/** `One Produce every 1.0 s (mean): 16 ms at the broker, 1.0 s until the next one`. With `broker`, others may have got requests in between. */
+function timeLine(apiKey: number, breakdown: RequestTimeBreakdown, broker: Broker | null): Line | [] {
   const { brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs } = timingOf(apiKey, breakdown);
   const isFetch = apiKey !== PRODUCE;
   const cycle = sumOf([brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs], (millis) => millis ?? 0);
@@ -54,7 +58,7 @@ function timeLine(apiKey: number, breakdown: RequestTimeBreakdown): Line | [] {
   const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [plain(`${millisText(millis)} ${what}`)]));
   const pause = pauseMs !== null && plain(`${millisText(pauseMs)} until the next one`);
   if (shown.length === 0 && !pause) return [];
-  const where = breakdown.connections > 1 ? ' per connection' : '';
+  const where = message`${breakdown.connections > 1 ? ' per connection' : ''}${broker ? message` to ${say.broker(broker)}` : []}`;
   const subject =
     pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${plain(millisText(cycle))}${where}`;
   const pipelined = breakdown.pipelined > breakdown.successors / 2 && plain('most are sent before the previous response');

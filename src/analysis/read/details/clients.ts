@@ -6,10 +6,10 @@ import { ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { asksForAllTopics } from '../metadata.ts';
 import { batchesOf } from '../partitions.ts';
 import type { Reader } from '../reader.ts';
 import type { Session } from '../session.ts';
-import { asksForAllTopics } from './requests.ts';
 
 /** What one connection has carried. */
 interface Use {

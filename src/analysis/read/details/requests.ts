@@ -6,7 +6,8 @@ import { SIZE_PREFIX_BYTES } from '../../model/requests.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { GROUP_KEY } from '../errors.ts';
-import type { ReadExchange, Reader } from '../reader.ts';
+import { asksForAllTopics } from '../metadata.ts';
+import type { Reader } from '../reader.ts';
 import type { Session } from '../session.ts';
 
 /** A cheaper replacement for {@link requestDetails}: counts the requests by client, server and API, and records nothing else. */
@@ -118,9 +119,4 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
           coordinators.set(server, `${nodeId} ${group}`, { group, nodeId, server });
     },
   };
-}
-
-/** In version 0, an empty list asks for all topics. */
-export function asksForAllTopics({ request, decoded }: ReadExchange<'Metadata'>): boolean {
-  return request?.topics === null || (decoded.exchange.apiVersion === 0 && request?.topics?.length === 0);
 }

@@ -1,0 +1,38 @@
+import { unique } from '../../base/collections.ts';
+import { capturePointText } from '../../contract/capture-point.ts';
+import { type Message, message, plain } from '../../contract/message.ts';
+import { brokerAt, brokerWithId } from '../entities/brokers.ts';
+import * as say from '../findings/say.ts';
+import { capturedBroker, capturePoint, wouldShowAllBrokers } from '../inference/capture-point.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Coordinator } from '../model/details/details.ts';
+
+/**
+ * Why a capture may lack a group: only its coordinator receives its heartbeats and commits. `named` are the coordinators that
+ * FindCoordinator responses gave for it. Empty if the capture has all brokers.
+ */
+export function missingGroupHints(cluster: Cluster, named: readonly Coordinator[]): Message[] {
+  const point = capturePoint(cluster);
+  const here = point ? [plain(`This capture was taken ${capturePointText(point)}.`)] : [];
+  const captured = point ? [capturedBroker(cluster)] : Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server));
+  const coordinators = unique(named, ({ nodeId, server }) => brokerWithId(cluster, nodeId, server));
+  if (coordinators.length === 0) {
+    if (wouldShowAllBrokers(cluster)) return [];
+    return [
+      ...here,
+      plain(
+        "A capture shows a group only if it has the traffic of the group's coordinator. Capture at the broker that this command names:",
+      ),
+      plain('  kafka-consumer-groups.sh --bootstrap-server HOST:PORT --describe --state --group GROUP'),
+    ];
+  }
+  const response = message`A FindCoordinator response names ${say.brokers(coordinators)} as the group's coordinator`;
+  const [elsewhere] = coordinators.filter((broker) => !captured.includes(broker));
+  // Brokers name a coordinator for any id, whether or not the group exists.
+  if (elsewhere === undefined) return [message`${response}, but the capture shows no member or offset of the group there.`];
+  const [server] = elsewhere.servers;
+  return [
+    ...here,
+    message`${response}. To see the group, capture at ${say.broker(elsewhere)}${server ? message` (${say.server(server)})` : []}.`,
+  ];
+}

@@ -1,0 +1,24 @@
+import { countText, many } from '../base/text/quantities.ts';
+import type { Count, Integer } from './scalars.ts';
+
+/** The broker on whose host a capture was taken. The capture lacks the requests of clients to the other brokers of its cluster. */
+export interface CapturePoint {
+  /** Its node id. */
+  readonly broker: Integer;
+  /** The partitions for which it was last listed as the leader; null if no partition was listed. */
+  readonly leads: Count | null;
+  /** All partitions of the cluster; null unless a Metadata response listed all topics. `leads` may then be too low. */
+  readonly partitions: Count | null;
+  /** The groups whose members or offsets it showed. It may coordinate others that had no requests. */
+  readonly groups: Count;
+}
+
+/** `at broker 1, which leads 257 of 774 partitions and coordinates 12 groups` */
+export function capturePointText({ broker, leads, partitions, groups }: CapturePoint): string {
+  const roles = [
+    leads !== null && partitions !== null && `leads ${countText(leads)} of ${many(partitions, 'partition')}`,
+    partitions === null && leads && `leads at least ${many(leads, 'partition')}`,
+    groups > 0 && `coordinates ${many(groups, 'group')}`,
+  ].filter(Boolean);
+  return `at broker ${broker}${roles.length === 0 ? '' : `, which ${roles.join(' and ')}`}`;
+}
