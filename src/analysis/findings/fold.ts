@@ -10,7 +10,6 @@ import type { Linked } from './link.ts';
 import { routineOf, sentencesOf } from './render.ts';
 import type { About, Finding, OwnFields } from './rule.ts';
 import * as say from './say.ts';
-import { services } from './services.ts';
 
 // For people, findings of one kind are folded into one. Their rule's `sumUp` words it. Without that, it has the words of its first member,
 // followed by the titles of the next and the subjects of the rest.
@@ -137,15 +136,15 @@ function merged(cluster: Cluster, members: NonEmpty<Linked>): Finding {
     last: findings.map(({ last }) => last).reduce((one, other) => (elapsed(one, other) > 0 ? other : one)),
     proof: findings.every(({ proof }) => proof) ? earliest(findings.map(({ proof = null }) => proof)) : null,
     evidence: evidence && mergedEvidence([evidence, ...others.flatMap(({ finding }) => finding.evidence ?? [])]),
-    ...(leading.rule.sumUp?.(findings, cluster) ?? firstAndOthers(cluster, leading, findings.slice(1))),
+    ...(leading.rule.sumUp?.(findings, cluster) ?? firstAndOthers(leading, findings.slice(1))),
   };
 }
 
-function firstAndOthers(cluster: Cluster, first: Linked, others: readonly Finding[]): OwnFields {
+function firstAndOthers(first: Linked, others: readonly Finding[]): OwnFields {
   const { title, about } = first.finding;
   // Counting a single member takes as much room as quoting it.
   const rest = others.length > MAX_QUOTED + 1 ? others.slice(MAX_QUOTED) : [];
-  const [subjects, restSubjects] = [newSubjects(cluster, about, others), newSubjects(cluster, about, rest, MAX_NAMED)];
+  const [subjects, restSubjects] = [newSubjects(about, others), newSubjects(about, rest, MAX_NAMED)];
   const more = (findings: readonly Finding[]) => say.counted(findings.length, 'more similar finding');
   return {
     title: message`${title}; ${subjects ? message`similar for ${subjects}` : more(others)}`,
@@ -160,7 +159,7 @@ function firstAndOthers(cluster: Cluster, first: Linked, others: readonly Findin
 }
 
 /** `brokers 1 and 2`: the subjects of these findings that `known` lacks, of the first kind that has any. */
-function newSubjects(cluster: Cluster, known: About, findings: readonly Finding[], most?: number): Message | null {
+function newSubjects(known: About, findings: readonly Finding[], most?: number): Message | null {
   const all = <Item>(of: (about: About) => readonly Item[] | undefined) => {
     const old = new Set(of(known));
     return [...new Set(findings.flatMap(({ about }) => of(about) ?? []))].filter((each) => !old.has(each));
@@ -175,8 +174,8 @@ function newSubjects(cluster: Cluster, known: About, findings: readonly Finding[
   if (topics.length > 0) return say.topics(topics);
   const brokers = all((about) => about.brokers);
   if (brokers.length > 0) return say.brokers(brokers, most);
-  const clients = all((about) => about.clients?.map(({ id, host }) => cluster.clients.of(id, host)));
-  if (clients.length > 0) return message`${say.plural(clients.length, 'client')} ${services(cluster, clients, most)}`;
+  const clients = all((about) => about.clients);
+  if (clients.length > 0) return say.clients(clients, most);
   const hosts = all((about) => about.hosts);
   return hosts.length > 0 ? say.hosts(hosts, most) : null;
 }

@@ -25,10 +25,14 @@ async function links(connections: readonly ScriptedConnection[]): Promise<string
     .map(({ code, causedBy }) => `${code} < ${rows.find(({ id }) => id === causedBy)?.code ?? 'nothing'}`);
 }
 
+const redirects = [13, 18, 23, 28].map((at) => write(at, NOT_LEADER));
 const LINKED = ['isr-shrunk < broker-stopped', 'leader-changed < broker-stopped'];
 
 // biome-ignore format: a table
 const cases: readonly (readonly [about: string, connections: readonly ScriptedConnection[], links: readonly string[]])[] = [
+  ['what began with its first redirect', [...restart, untilStop(write(1), ...redirects), listed(29, 1, 1, [1, 2]), connectionFrom('app', [write(13.5)])], LINKED],
+  ['what began when it left the ISR', [...restart, untilStop(write(1), write(28, NOT_LEADER)), listed(13, 1, 1, [1, 2])], LINKED],
+  ['no move that redirected clients well before it', [...restart, untilStop(write(1), write(5, NOT_LEADER), write(28, NOT_LEADER)), listed(5.5, 1, 1, [1, 2, 3]), listed(28.5, 1, 1, [1, 2])], ['isr-shrunk < broker-stopped', 'leader-changed < nothing']],
   ['the move back two minutes after the restart', [...shutdown, listed(170, 2, 3, [1, 2, 3])], [...LINKED, 'leader-changed < broker-stopped']],
   ['no later move to another broker', [...shutdown, listed(170, 2, 2, [1, 2, 3])], [...LINKED, 'leader-changed < nothing']],
 ];

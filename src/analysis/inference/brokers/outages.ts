@@ -244,7 +244,7 @@ function addShutdowns(all: Outage[], cluster: Cluster): void {
 
 /**
  * Infers outages from followers that stopped fetching: around the time they left the ISR, or just before their leaders began to delay
- * requests that need the whole ISR. A `known` shutdown of such a follower is moved back to its exit from the ISR.
+ * requests that need the whole ISR.
  */
 function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator<Outage> {
   const held = coveredWaits(cluster).filter(
@@ -279,7 +279,6 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
       // In a controlled shutdown a broker stops fetching first, and closes its listeners last.
       const closing = known.findLast(interval(outage.first, outage.first, 0, SHUTDOWN_MILLIS), isOwn);
       if (closing === undefined) yield untilExitMillis < 0 ? { ...outage, kind: 'shutdown', first: exit } : outage;
-      else if (closing.kind === 'shutdown' && isAfter(closing.first, exit)) closing.first = exit;
       continue;
     }
     const inIsrMillis = Math.min(millis, ISR_MILLIS, exit === null ? ISR_MILLIS : untilExitMillis);

@@ -1,5 +1,5 @@
-import { indexed, lastWhere } from '../../../base/collections.ts';
-import { compareTimes, elapsed, inOrder, isAfter, leastElapsed } from '../../../origin/instants.ts';
+import { countWhile, indexed, lastWhere } from '../../../base/collections.ts';
+import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import { EARLY_MILLIS } from '../../../origin/timings.ts';
@@ -43,8 +43,8 @@ export interface Stop extends Closure {
   /** False if the listener may only have closed idle connections. Such a stop counts only if another listener stopped too. */
   readonly isProven: boolean;
   /**
-   * When the broker redirected clients to other leaders shortly before the stop. Null if it didn't, or if it still led partitions at the
-   * end.
+   * When the broker began to hand over its partitions. Null if it redirected no client shortly before the stop, or if it still led
+   * partitions at the end.
    */
   readonly handover: PacketPosition | null;
   /** The requests that were in flight when the connections closed. */
@@ -124,9 +124,10 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   const hasRedirected = elapsed(redirect, at) < SHUTDOWN_MILLIS && !ledAgain;
   const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);
   // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader.
-  const wasBusy = isServing && !hasLeftIsr(cluster, server, at, lastProduce);
+  const exits = isrExitsBefore(cluster, server, at);
+  const wasBusy = isServing && exits.every((exit) => elapsed(exit, lastProduce) > EARLY_MILLIS);
   const isUnplanned = stayedInIsr(cluster, server, closure);
-  const handover = hasRedirected && !wasBusy && !isUnplanned ? redirect : null;
+  const handover = hasRedirected && !wasBusy && !isUnplanned ? spanOf([...lastRedirects(cluster, server, at), ...exits]).first : null;
   const before = { ...at, seconds: at.seconds - HANDOVER_MILLIS / 1000 };
   const isFullyCaptured = (endpoint: string) => wouldShow(cluster, { server, endpoint }, before, at);
   const wouldShowHandover =
@@ -138,15 +139,24 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   return { ...closure, server, isProven, handover, cutOff, wasBusy, isAbrupt };
 }
 
+/** The server's last unbroken run of redirects before it stopped. With many partitions and clients, a handover takes many seconds. */
+function lastRedirects(cluster: Cluster, server: Server, stop: PacketPosition): PacketPosition[] {
+  const all = history(cluster).redirects.get(server) ?? [];
+  const [from, to] = [countWhile(all, ({ at }) => elapsed(at, stop) >= SHUTDOWN_MILLIS), countWhile(all, ({ at }) => !isAfter(at, stop))];
+  const recent = all.slice(from, to).map(({ at }) => at);
+  // Redirects are sampled, so only a gap of two sampling intervals shows a pause.
+  const start = recent.findLastIndex((at, index) => !(elapsed(recent[index - 1] ?? null, at) < 2 * SILENCE_MILLIS));
+  return recent.slice(start);
+}
+
 /**
- * Whether the broker left an ISR before it stopped. A controlled shutdown removes it from every ISR while it still runs; after a crash,
+ * When the broker left ISRs before it stopped. A controlled shutdown removes it from every ISR while it still runs; after a crash,
  * that happens only later.
  */
-function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastProduce: PacketPosition | null): boolean {
-  return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS)).some(({ nodeId, state, back }) => {
-    const wasActiveAgain = elapsed(back, at) > 0 || elapsed(state.since, lastProduce) > EARLY_MILLIS;
-    return nodeId === brokerAt(cluster, server).nodeId && !wasActiveAgain;
-  });
+function isrExitsBefore(cluster: Cluster, server: Server, at: PacketPosition): PacketPosition[] {
+  return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS))
+    .filter(({ nodeId, back }) => nodeId === brokerAt(cluster, server).nodeId && !(elapsed(back, at) > 0))
+    .map(({ state }) => state.since);
 }
 
 /** Whether the broker was still listed in an ISR well after it had stopped, which rules out a controlled shutdown. */
