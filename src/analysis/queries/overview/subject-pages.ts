@@ -14,6 +14,7 @@ import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
 import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';
 import type { Label, Labels } from './labels.ts';
+import { linkedSection } from './linked-section.ts';
 
 /** Each page searches all flows, partitions and connections. So that the time doesn't grow with their square, large captures get fewer pages. */
 const SEARCHED_ITEMS = 2_000_000;
@@ -148,15 +149,7 @@ function contentOf(page: DescribePage, labels: Labels, relatedTo: (options: read
     title: linked(page.title),
     introduction: page.introduction.map(linked),
     caveats: (page.caveats ?? []).map(linked),
-    sections: page.sections.map(({ note, rows = [], facts = [], ...section }) => ({
-      ...section,
-      ...(note && { note: linked(note) }),
-      rows: rows.map(({ cells, isAbnormal, tone = isAbnormal ? 'notable' : undefined }) => ({
-        cells: cells.map(linked),
-        ...(tone && { tone }),
-      })),
-      facts: facts.map(linked),
-    })),
+    sections: page.sections.map((section) => linkedSection(section, labels)),
     related: [...new Set(page.related.flatMap(relatedTo))].slice(0, MAX_RELATED),
   };
 }
