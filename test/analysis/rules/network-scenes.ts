@@ -24,7 +24,9 @@ const hello = (at: number) => ({ ...apiVersions(at, 'kgo', 'v1'), response: { er
 const rejected = each(3, (at) => connectionFrom('late', [unanswered(hello(at))], { closedBy: 'server' }));
 const oneRecord = (at: number) => connectionFrom('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
 const podRecord = (pod: number, at: number) =>
-  connectionFrom(`shop-${pod}`, [produce(at, { 'orders-0': { records: [batch(1)] } })], { client: `10.0.1.${pod + 1}:${40_000 + at}` });
+  connectionFrom(`shop-${pod}`, [produce(at, { 'orders-0': { records: [batch(1)] } })], {
+    client: `10.0.1.${pod + 1}:${42_000 + 100 * pod + at}`,
+  });
 const leaked = (at: number): ScriptedConnection => ({ ...oneRecord(at), closedBy: null });
 /**
  * A connection with TLS records of these sizes, sent alternately by the client and the server. The first two are handshake records, and the
@@ -234,17 +236,25 @@ export const networkScenes: readonly Scene<Captures>[] = [
   },
   {
     code: 'connection-churn',
-    about: 'a few writes at irregular times, unlike a probe',
-    trigger: [1, 5, 17, 21, 40].map(oneRecord),
-    script: /opened 5 connections .* 5 connections carried a single Produce\. The writes went to topic "orders"\. Probably .* new producer/,
-    nearMiss: [1, 11, 21, 31, 41, 51].map(oneRecord),
+    about: 'a few writes of each pod at irregular times, unlike their probes',
+    trigger: [0, 1].flatMap((pod) => [1, 5, 17, 21, 40].map((at) => podRecord(pod, at + pod))),
+    script:
+      /opened 10 connections .* 10 connections carried a single Produce\. The writes went to topic "orders"\. Probably .* new producer/,
+    nearMiss: [0, 1].flatMap((pod) => [1, 11, 21, 31, 41, 51].map((at) => podRecord(pod, at + pod))),
+  },
+  {
+    code: 'connection-churn',
+    about: 'irregular writes of a process that keeps running, unlike a job that is run again and again',
+    trigger: [connectionFrom('shop', [hello(0)], { closedBy: null }), ...[1, 5, 17, 21, 40].map(oneRecord)],
+    script: /opened 6 connections .* new producer each time it writes\.$/,
+    nearMiss: [1, 5, 17, 21, 40].map(oneRecord),
   },
   {
     code: 'connection-churn',
     about: 'regular writes of a process that keeps running, unlike jobs that start together each minute',
     trigger: [connectionFrom('shop', [hello(0)], { closedBy: null }), ...[1, 11, 21, 31, 41].map(oneRecord)],
     script: /opened 6 connections .* new producer each time it writes\.$/,
-    nearMiss: [0, 60, 120].flatMap((minute) => [1, 1.2, 1.5, 2, 3].map((at) => oneRecord(minute + at))),
+    nearMiss: [connectionFrom('shop', [hello(0)], { closedBy: null }), ...[1, 1.2, 1.5, 2, 3, 61, 61.2, 61.5, 62, 63].map(oneRecord)],
   },
   {
     code: 'connection-churn',

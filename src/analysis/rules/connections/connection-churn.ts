@@ -87,12 +87,13 @@ function clientsConnectingPerWrite(cluster: Cluster, short: ReadonlySet<Connecti
       ? { client, starts: separateStarts(connections) }
       : [],
   );
-  const isChurning = ({ client, starts }: (typeof repeating)[number]) => {
-    // A probe runs at fixed intervals, and keeps no connection between its runs.
-    const keptRunning = stillOpen.get(client)?.some(({ first }) => elapsed(first, starts[1]?.first ?? null) > 0);
-    return isFrequent(starts, MIN_WRITES) && (keptRunning || !isPeriodic(starts));
-  };
-  const affected = byService(cluster, repeating, ({ client }) => client).filter(({ items }) => items.some(isChurning));
+  const affected = byService(cluster, repeating, ({ client }) => client).filter(({ items }) =>
+    items.some(({ client, starts }) => {
+      // Jobs and probes keep no connection between their runs. A probe runs at fixed intervals, and a job on one host.
+      const keptRunning = stillOpen.get(client)?.some(({ first }) => elapsed(first, starts[1]?.first ?? null) > 0);
+      return isFrequent(starts, MIN_WRITES) && (keptRunning || (items.length > 1 && !isPeriodic(starts)));
+    }),
+  );
   return new Set(affected.flatMap(({ clients }) => clients));
 }
 
