@@ -2,7 +2,7 @@ import { countWhile, grouped, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { Client } from '../../../origin/origin.ts';
-import { brokerAt, isController } from '../../entities/brokers.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
@@ -24,7 +24,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   // Only brokers and controllers connect to a controller, and a client that closes an idle connection has not failed.
   const isOfOtherProcess = (each: Connection) =>
     subjects.brokers.length === 0 &&
-    (isController(cluster, brokerAt(cluster, each.server)) || (wasIdle(each) && each.outcome === 'closed-by-client'));
+    (brokerAt(cluster, each.server).isController || (wasIdle(each) && each.outcome === 'closed-by-client'));
   const isOwn = (each: Connection) =>
     failedConnections(cluster).has(each)
       ? isConcerned({ hosts: [each.host], brokers: [each.broker, ...brokersOnHost(cluster, each.host)] })

@@ -26,12 +26,13 @@ export function brokerIntroduction(facts: PageFacts, broker: Broker): Message {
 /** When a broker was stopped or unresponsive, and when its replicas were out of sync. */
 export function availabilitySection(facts: PageFacts, broker: Broker): Section {
   const { cluster, scope } = facts;
+  const unavailable = message`the ${broker.isController ? 'controller' : 'broker'} became unavailable`;
   const events = outages(cluster)
     .filter((outage) => brokerOf(cluster, outage) === broker && scope.overlaps(outage.first, outage.back))
     .map(({ first, back }): Event => {
       const text = back
-        ? message`the broker became unavailable, and was seen back ${say.duration(elapsed(first, back))} later`
-        : plain('the broker became unavailable, and was not seen to come back');
+        ? message`${unavailable}, and was seen back ${say.duration(elapsed(first, back))} later`
+        : message`${unavailable}, and was not seen to come back`;
       return { first, last: back ?? first, weight: 1, text: () => [text] };
     });
   const periods = outOfSyncPeriods(cluster).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));

@@ -4,7 +4,7 @@ import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
-import { type Broker, brokerAt, hasSeveralClusters, isController } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
@@ -31,7 +31,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   // A server without a node id may be a controller, or another listener of a broker.
   const hasIds = brokers.some(({ nodeId }) => nodeId !== null);
   const kindOf = (broker: Broker) =>
-    isController(facts.cluster, broker) ? 'controller' : hasIds && broker.nodeId === null ? 'unidentified listener' : 'broker';
+    broker.isController ? 'controller' : hasIds && broker.nodeId === null ? 'unidentified listener' : 'broker';
   const servers = Object.fromEntries(indexed(brokers, kindOf));
   const counts = Object.entries({ topic: topics, group: groups, client: clients, ...servers }).filter(([, all]) => all.length > 0);
   // With --key, or for a resource that has nothing but configs, the question is about configs alone.
@@ -158,7 +158,7 @@ function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
   const usages = indexed(facts.serverUsages, ({ origin }) => brokerAt(facts.cluster, origin.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
-    return isController(facts.cluster, broker) ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));
+    return broker.isController ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));
   };
   return table(
     facts,

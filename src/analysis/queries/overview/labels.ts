@@ -83,7 +83,7 @@ export class Labels {
   brokerLabel(broker: Broker): Label {
     const { nodeId, clusterId } = broker;
     const id = nodeId === null ? this.text(say.listed(broker.servers.map(say.server))) : `${nodeId}${this.ofCluster(clusterId)}`;
-    return { name: nodeId === null ? id : `broker ${id}`, subject: `broker ${id}` };
+    return { name: nodeId === null ? id : `${broker.isController ? 'controller' : 'broker'} ${id}`, subject: `broker ${id}` };
   }
 }
 
