@@ -1,3 +1,4 @@
+import type { ClientRow } from './rows.ts';
 import type { FlowRow, TopicRow } from './traffic-rows.ts';
 
 // Rows that only tables for people get, in which clients are folded into services. They are not part of the output contract.
@@ -15,4 +16,11 @@ export interface ServiceFlowRow extends FlowRow {
 export interface ServiceTopicRow extends TopicRow {
   /** Its largest producers: `clickstream-* (6 pods) and telemetry on 3 hosts` */
   readonly services: string;
+}
+
+/** The sum of the DescribeConfigs requests of one service's client ids. */
+export interface ServiceClientRow extends ClientRow {
+  readonly service: string;
+  /** The `--client-id` pattern of these ids. */
+  readonly pattern: string;
 }

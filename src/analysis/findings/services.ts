@@ -89,7 +89,7 @@ export function serviceCell(cluster: Cluster, { clients, name }: Service<unknown
 
 const serviceKeys = derived(() => new Map<Client, string>());
 const allClients = derived(({ clients }) => [...clients.all()]);
-const knownIds = derived((cluster) => new KnownIds(allClients(cluster)));
+export const knownIds = derived((cluster) => new KnownIds(allClients(cluster)));
 
 /** What tells a client with a generic id from others with that id. */
 interface Work {

@@ -2,10 +2,12 @@
 // is still being read. This file assembles the rows of `summary`. `traffic.ts`, `timeline.ts` and `diff.ts` serve the commands of those
 // names, `profiles/` describes each client, and `overview/` prepares the page of `report`.
 
-import { grouped, indexed, maxOf, sumOf } from '../../base/collections.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
 import { message, messageText, plain, typed, withMessages } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { ApiRow, CaptureRow, ClientRow, RefusalRow, SummaryRow } from '../../contract/rows.ts';
+import { type ClientOnHost, countedServiceId, serviceId, serviceKey } from '../../contract/service-name.ts';
+import type { ServiceClientRow } from '../../contract/service-rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import { compareTimes, elapsed, type PacketNames, spanOf } from '../../origin/instants.ts';
 import { apiFacts, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
@@ -16,6 +18,7 @@ import { requiredAcl } from '../../protocol/schema/required-acls.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { oriented } from '../entities/connections.ts';
 import { resolvedFailure } from '../entities/failures.ts';
+import { isWorthFolding, knownIds } from '../findings/services.ts';
 import { hintOf } from '../findings/wording/hints.ts';
 import { capturePoint } from '../inference/capture-point.ts';
 import { exposuresOf } from '../inference/connections/exposures.ts';
@@ -36,8 +39,11 @@ import { profileRows } from './profiles/profiles.ts';
 import { rebalanceRows } from './rebalances.ts';
 import { TrafficQuery } from './traffic.ts';
 
+/** A table of this many client ids is short enough without folding them into services. */
+const MAX_UNFOLDED_CLIENTS = 3;
+
 interface SummaryOptions extends ConfigOptions {
-  /** Equal findings become one row. This is for tables only, since the output contract has a row for each. */
+  /** Equal findings become one row, and so do the instances of a service. This is for tables only, since the output contract has a row for each. */
   readonly foldsFindings?: boolean;
 }
 
@@ -51,7 +57,7 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: S
   yield* (options.foldsFindings ? foldedFindings(findings, scope, packets) : findings).map(({ row }) => row);
   yield* otherFailures(scope, findings).map((failure) => failureRow(failure, packets));
   yield* apiRows(scope.filteredCounts.requests);
-  yield* clientRows(scope.filteredCounts.requests, capture.seconds, packets);
+  yield* clientRows(scope, capture.seconds, packets, options.foldsFindings);
   yield* refusalRows(scope, packets);
   yield* alterationRows(cluster, options);
   yield* createdRows(cluster, options);
@@ -95,40 +101,56 @@ function apiRows({ requests: { apis } }: CountingStores): ApiRow[] {
 }
 
 /** One row for each client id. The busiest minute, and whether that is a storm, are those of one cluster, as in the finding. */
-function clientRows({ requests }: CountingStores, seconds: number | null, packets: PacketNames): ClientRow[] {
-  const rows = Array.from(
-    indexed(requests.configClients, ([clientId]) => clientId),
-    ([clientId, entries]): ClientRow => {
-      const inClusters = entries.map(([, client]) => client);
-      const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>
-        sumOf(inClusters, (client) => client[member]);
-      const all = <Item>(itemsOf: (client: ConfigClient) => readonly Item[]) =>
-        grouped(inClusters.flatMap(itemsOf), (item) => item).map(([item]) => item);
-      const software = all((client) => client.software);
-      const versions = all((client) => Object.keys(client.versions));
-      const [first] = all((client) => (client.first ? [client.first] : [])).sort(compareTimes);
-      return {
-        type: 'client',
-        clientId,
-        software: software.length === 0 ? null : software,
-        addresses: all((client) => client.addresses),
-        principals: all((client) => client.principals),
-        connections: sum('connections'),
-        requests: sum('requests'),
-        answered: sum('answered'),
-        versions: Object.fromEntries(versions.map((version) => [version, sumOf(inClusters, (client) => client.versions[version] ?? 0)])),
-        requestsPerMinute: ratio(sum('requests') * 60, seconds ?? 0, 2),
-        mostIn60Seconds: maxOf(inClusters, ({ busiest }) => busiest.most ?? 0) || null,
-        resourcesPerRequest: ratio(sum('resources'), sum('decoded'), 2),
-        allKeysShare: ratio(sum('allKeys'), sum('resources'), 4),
-        requestBytes: sum('requestBytes'),
-        responseBytes: sum('responseBytes'),
-        storm: inClusters.some(({ isStorm }) => isStorm),
-        ...(first === undefined ? { packet: null } : packets.ref(first)),
-      };
-    },
-  );
+function clientRows({ cluster, filteredCounts }: Scope, seconds: number | null, packets: PacketNames, isForPeople = false): ClientRow[] {
+  const byId = [...indexed(filteredCounts.requests.requests.configClients, ([clientId]) => clientId)].map(([id, entries]) => {
+    const inClusters = entries.map(([, client]) => client);
+    return { id, inClusters, row: clientRow(id, inClusters, seconds, packets) };
+  });
+  // People get one row for each service. An instance with a storm keeps its own.
+  const isFolded = isForPeople && isWorthFolding(cluster, byId.length, MAX_UNFOLDED_CLIENTS);
+  const rows = Array.from(indexed(byId, (each) => (isFolded && !each.row.storm ? serviceKey(each.id) : each)).values(), (same) => {
+    if (same.length === 1) return same[0].row;
+    const instances = same.map(({ id }) => ({ id, host: '' })) as NonEmpty<ClientOnHost>;
+    const [service, pattern] = [countedServiceId(instances, knownIds(cluster)), serviceId(instances, knownIds(cluster))];
+    const sum = clientRow(
+      same[0].id,
+      same.flatMap(({ inClusters }) => inClusters),
+      seconds,
+      packets,
+    );
+    const row: ServiceClientRow = { ...sum, service: messageText(service), pattern: messageText(pattern, ({ value }) => value) };
+    return withMessages(row, { service });
+  });
   return rows.sort((one, other) => other.requests - one.requests);
+}
+
+function clientRow(clientId: string | null, inClusters: readonly ConfigClient[], seconds: number | null, packets: PacketNames): ClientRow {
+  const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>
+    sumOf(inClusters, (client) => client[member]);
+  const all = <Item>(itemsOf: (client: ConfigClient) => readonly Item[]) =>
+    grouped(inClusters.flatMap(itemsOf), (item) => item).map(([item]) => item);
+  const software = all((client) => client.software);
+  const versions = all((client) => Object.keys(client.versions));
+  const [first] = all((client) => (client.first ? [client.first] : [])).sort(compareTimes);
+  return {
+    type: 'client',
+    clientId,
+    software: software.length === 0 ? null : software,
+    addresses: all((client) => client.addresses),
+    principals: all((client) => client.principals),
+    connections: sum('connections'),
+    requests: sum('requests'),
+    answered: sum('answered'),
+    versions: Object.fromEntries(versions.map((version) => [version, sumOf(inClusters, (client) => client.versions[version] ?? 0)])),
+    requestsPerMinute: ratio(sum('requests') * 60, seconds ?? 0, 2),
+    mostIn60Seconds: maxOf(inClusters, ({ busiest }) => busiest.most ?? 0) || null,
+    resourcesPerRequest: ratio(sum('resources'), sum('decoded'), 2),
+    allKeysShare: ratio(sum('allKeys'), sum('resources'), 4),
+    requestBytes: sum('requestBytes'),
+    responseBytes: sum('responseBytes'),
+    storm: inClusters.some(({ isStorm }) => isStorm),
+    ...(first === undefined ? { packet: null } : packets.ref(first)),
+  };
 }
 
 function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {

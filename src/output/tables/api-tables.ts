@@ -1,6 +1,7 @@
 import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
 import { capturePointText } from '../../contract/capture-point.ts';
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/rows.ts';
+import type { ServiceClientRow } from '../../contract/service-rows.ts';
 import { undecryptedCount } from '../../contract/tls-words.ts';
 import { edgeBytes, lossTexts } from '../losses.ts';
 import { safeText } from '../safe-text.ts';
@@ -45,12 +46,16 @@ export function unseenTexts(row: CaptureRow): string[] {
 }
 
 /** DescribeConfigs requests by client. */
-export function clientTable(rows: readonly ClientRow[], cells: Cells): Table {
-  const columns: ColumnOf<ClientRow>[] = [
-    { heading: 'client', cell: (row) => cells.orUnknown(row.clientId) },
+export function clientTable(rows: readonly (ClientRow | ServiceClientRow)[], cells: Cells): Table {
+  const columns: ColumnOf<ClientRow | ServiceClientRow>[] = [
+    { heading: 'client', cell: (row) => cells.orUnknown('service' in row ? row.service : row.clientId) },
     { heading: 'software', cell: (row) => cells.muted(softwareText(row)) },
     { heading: 'principal', isExtra: true, cell: (row) => cells.plain(usersText(row)) },
-    { heading: 'address', isExtra: true, cell: (row) => cells.muted(row.addresses.join(', ')) },
+    {
+      heading: 'address',
+      isExtra: true,
+      cell: (row) => cells.muted('service' in row && row.addresses.length > 1 ? 'several' : row.addresses.join(', ')),
+    },
     { heading: 'requests', isNumber: true, cell: (row) => cells.plain(countText(row.requests)) },
     { heading: 'per min', isNumber: true, cell: (row) => cells.plain(rateText(row)) },
     { heading: 'received', isNumber: true, cell: (row) => cells.muted(bytesText(row.responseBytes)) },

@@ -108,11 +108,11 @@ export class Cells {
   }
 
   /** The command that lists the requests that the first row counts. */
-  listFirst([row]: readonly { readonly apiName?: string; readonly clientId?: string | null }[]): Cell[] {
+  listFirst([row]: readonly { readonly apiName?: string; readonly clientId?: string | null; readonly pattern?: string }[]): Cell[] {
     if (row === undefined) return [];
-    const { apiName, clientId } = row;
+    const { apiName, clientId, pattern } = row;
     return this.commandUnlessRedacted(
-      ['-f', 'line', ...(apiName ? ['--api', apiName] : []), ...(clientId ? ['--client-id', exactPattern(clientId)] : [])],
+      ['-f', 'line', ...(apiName ? ['--api', apiName] : []), ...(clientId ? ['--client-id', pattern ?? exactPattern(clientId)] : [])],
       'Requests of the first row: ',
     );
   }

@@ -31,11 +31,12 @@ const saramas = [
   onHost(20, 'consumer-tax-1', writes('other')),
 ];
 
+const theme = createTheme(new Chalk({ level: 0 }));
+const times = new RowTimes('utc', { firstTime: timeAt(0), lastTime: timeAt(9) });
+const cells = new Cells(theme, times, { captures: [], keyLogs: [], isRedacted: false });
+
 /** The lines of the table of flows on a terminal, each up to its number of records. */
 async function flowLines(capture: readonly ScriptedConnection[]): Promise<string[]> {
-  const theme = createTheme(new Chalk({ level: 0 }));
-  const times = new RowTimes('utc', { firstTime: timeAt(0), lastTime: timeAt(9) });
-  const cells = new Cells(theme, times, { captures: [], keyLogs: [], isRedacted: false });
   const screen = showTraffic([...new TrafficQuery(await modelOf(capture)).screenRows()], new TablePrinter(200, theme), cells);
   return Array.from(screen.matchAll(/^ +((?:orders |[├└]).*?) {2,}(\d+) /gm), ([, name = '', records]) => `${name.trim()}: ${records}`);
 }
@@ -73,6 +74,19 @@ test('the name of a service selects its pods, and not those of a service with a 
   const { stdout } = await runCli(['traffic', '--rows', 'flow', '--client-id', pattern, path]);
   t.deepEqual(stdout.match(/cart-[\w-]+/g)?.sort(), range(6).map(podId));
   t.regex((await runCli(['describe', 'client', pattern, '-f', 'table', path])).stdout, /^Clients cart-st2wdfsjm-\* \(6 pods\)\n/);
+});
+
+test('summary adds up the DescribeConfigs requests of a service', async (t) => {
+  const describes = {
+    api: 32,
+    version: 1,
+    at: 1,
+    request: { resources: [], includeSynonyms: false },
+    response: { throttleTimeMs: 0, results: [] },
+  };
+  const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(...pods(() => describes)))]);
+  t.regex(stdout, /DescribeConfigs by client\n.*\n +cart-\* \(6 pods\) .* several +6 /);
+  t.regex(cells.listFirst([{ clientId: podId(0), pattern: 'cart-*' }])[0]?.text ?? '', /--client-id\s+"cart-\*"/);
 });
 
 test('rows for scripts keep exact ids', async (t) => {

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, unique } from '../../../base/collections.ts';
+import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { meaningOf } from '../../../base/text/config-values.ts';
 import type { ResourceDescription } from '../../../configs/facts.ts';
 import { defaultOf, keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
@@ -34,14 +34,11 @@ export function identityOf({ cluster }: PageFacts, profiles: readonly Profiled[]
 /** The applications that share a generic client id, each with its hosts and the topics that have its records. */
 export function serviceSection(facts: PageFacts, services: readonly Service<Client>[]): Section {
   const flows = indexed(facts.flows, ({ origin }) => origin.client);
-  const topicsOf = (role: Flow['role']) => (service: Service<Client>) => {
+  const mainTopic = (role: Flow['role']) => (service: Service<Client>) => {
     const own = service.clients.flatMap((client) => flows.get(client) ?? []).filter((flow) => flow.role === role && flow.records > 0);
-    return own.length > 0
-      ? say.listed(
-          own.map(({ topic }) => topicName(topic)),
-          1,
-        )
-      : null;
+    const recordsOf = (same: readonly Flow[]) => sumOf(same, ({ records }) => records);
+    const [most] = [...indexed(own, ({ topic }) => topic).values()].sort((one, other) => recordsOf(other) - recordsOf(one));
+    return most ? topicName(most[0].topic) : null;
   };
   const groupsOf = ({ clients }: Service<Client>) => {
     const groups = clients.flatMap((client) => flows.get(client) ?? []).flatMap((flow) => facts.groupsOf(flow));
@@ -53,8 +50,8 @@ export function serviceSection(facts: PageFacts, services: readonly Service<Clie
     services,
     [
       { heading: 'group', of: groupsOf },
-      { heading: 'writes to', of: topicsOf('producer') },
-      { heading: 'reads from', of: topicsOf('consumer') },
+      { heading: 'writes most to', of: mainTopic('producer') },
+      { heading: 'reads most from', of: mainTopic('consumer') },
       {
         heading: 'hosts',
         of: ({ clients }) =>
