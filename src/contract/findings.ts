@@ -59,6 +59,7 @@ export const findingCodes = [
   'never-acknowledged',
   'not-a-broker',
   'not-a-kafka-client',
+  'offsets-went-back',
   'packet-loss',
   'partition-hot',
   'plain-to-tls',

@@ -1,72 +1,196 @@
-import { indexed } from '../../base/collections.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
-import type { LostBatch } from '../model/losses.ts';
-import type { Produced } from '../model/traffic-events.ts';
-import { type Broker, brokerAt, isAdvertised, isOneCluster, mayBeOneCluster } from './brokers.ts';
-import { type Partition, topicAt } from './topics.ts';
+// Decides which of the truncated records (truncations.ts) are lost. That needs three things: the producer received the response, no retry
+// wrote the records again, and the topic was not simply deleted and created again.
 
-/** Acknowledged records at consecutive offsets that are no longer in the log, and that no retry wrote again. */
+import { indexed, maxOf } from '../../base/collections.ts';
+import { elapsed, isAfter } from '../../origin/instants.ts';
+import type { Origin } from '../../origin/origin.ts';
+import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../origin/timings.ts';
+import { MIN_TIMEOUT_MILLIS } from '../../protocol/decode/records/resends.ts';
+import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import { type Leadership, type OffsetRange, shareTimestamps } from '../model/leadership.ts';
+import { ACKS_ALL } from '../model/traffic.ts';
+import type { Produced } from '../model/traffic-events.ts';
+import { type Broker, brokerAt } from './brokers.ts';
+import { operationsOf } from './operations.ts';
+import { historiesOf } from './replicas.ts';
+import { type Partition, topicAt } from './topics.ts';
+import { isLater, type TruncatedLeadership, type Truncation, truncatedLeaderships } from './truncations.ts';
+
+/** Why a loss is not proven: the topic may have been created again, or a retry may lie in bytes that the capture lacks. */
+export type Doubt = 'new-topic' | 'retry';
+
+/** Acknowledged records of one connection that are no longer in the log, and that no captured retry wrote again. */
 export interface Loss {
   readonly partition: Partition;
-  /** The Produce request; the last one, if old batches were merged. */
+  readonly leadership: Leadership;
+  /** The Produce request; the last one, if batches were merged. */
   readonly origin: Origin;
   readonly acks: number;
+  /** A lower bound, if the log was truncated within merged batches. */
   readonly records: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** The exchange that showed the loss. */
+  /** The exchange that shows the loss, and the offset from which the log went on. */
   readonly proof: Origin;
+  readonly truncatedAt: number;
   /** The broker that acknowledged the records, and the one whose log lacks them. They may be the same. */
   readonly acknowledgedBy: Broker;
   readonly missingAt: Broker;
+  readonly doubt: Doubt | null;
 }
 
-export const lossesOf = derived((cluster) =>
-  cluster.losses.batches.all().flatMap((lost): Loss | [] => {
-    const { origin, acks, from, to, isResent } = lost.batch;
-    const partition = topicAt(cluster, lost.topic, origin.server).partition(lost.partition);
-    if (isResent || !isOneLog(cluster, lost, partition)) return [];
-    const brokers = { acknowledgedBy: brokerAt(cluster, origin.server), missingAt: brokerAt(cluster, lost.origin.server) };
-    return {
-      partition,
-      origin,
-      acks,
-      records: to - from,
-      firstOffset: from,
-      lastOffset: to - 1,
-      proof: lost.origin,
-      ...brokers,
-    };
-  }),
-);
+const allLosses = derived((cluster) => truncatedLeaderships(cluster).flatMap((each) => lossesIn(cluster, each)));
 
-const lostByConnection = derived((cluster) => indexed(cluster.losses.batches.all(), ({ batch }) => batch.origin.endpoint));
+/** The proven losses. */
+export const lossesOf = derived((cluster) => allLosses(cluster).filter(({ doubt }) => doubt === null));
 
-/** Whether an acknowledged batch is no longer in the log, even if a retry wrote its records again. */
-export function isRemoved(cluster: Cluster, { origin, topic, partition: index, baseOffset }: Produced): boolean {
-  const partition = topicAt(cluster, topic, origin.server).partition(index);
-  return (lostByConnection(cluster).get(origin.endpoint) ?? []).some((lost) => {
-    const { from, to, origin: last } = lost.batch;
-    if (baseOffset < from || baseOffset >= to || last.server !== origin.server || isAfter(origin.first, last.first)) return false;
-    return topicAt(cluster, lost.topic, origin.server).partition(lost.partition) === partition && isOneLog(cluster, lost, partition);
+export function possibleLossesOf(cluster: Cluster): Loss[] {
+  return allLosses(cluster).filter(({ doubt }) => doubt !== null);
+}
+
+function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
+  const { partition, leadership, truncations, nearby } = truncated;
+  const verdicts = truncations.map((each) => ({ ...each, topic: topicAfter(cluster, truncated, each) }));
+  const newest = maxOf(leadership.ranges, ({ maxTimestamp }) => maxTimestamp);
+  const retries = nearby
+    .filter((each) => !each.isFetched || isLater(each, leadership))
+    .flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newest));
+  const acknowledgedBy = brokerAt(cluster, leadership.first.server);
+  return leadership.ranges.flatMap((range): Loss | [] => {
+    const verdict = verdicts.find((each) => isCutOff(range, each));
+    if (verdict === undefined || verdict.topic === 'new' || isAbandoned(range) || retries.some((each) => isCopy(each, range))) return [];
+    const { proof, offset: truncatedAt } = verdict;
+    const { origin, acks } = range;
+    const firstOffset = Math.max(range.from, truncatedAt);
+    const records = range.records - (firstOffset - range.from);
+    if (records <= 0) return [];
+    const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayBeMissed(range) && lacksBytes(cluster) ? 'retry' : null;
+    const brokers = { acknowledgedBy, missingAt: brokerAt(cluster, proof.server) };
+    return { partition, leadership, origin, acks, records, firstOffset, lastOffset: range.to - 1, proof, truncatedAt, doubt, ...brokers };
   });
 }
 
-/** Whether both servers had the same partition, and not topics of the same name in two clusters. */
-function isOneLog(cluster: Cluster, lost: LostBatch, { topic, index }: Partition): boolean {
-  const [proof, { origin }] = [lost.origin, lost.batch];
-  if (!mayBeOneCluster(cluster, origin.server, proof.server)) return false;
-  if (origin.server === proof.server || topic.isUnnamed) return true;
-  if (proof.client.nodeId !== null && proof.client.host === origin.server.host) return true;
-  // Metadata doesn't advertise the listener that followers use.
-  const areAdvertised = isAdvertised(cluster, origin.server) && (isAdvertised(cluster, proof.server) || proof.client.nodeId !== null);
-  if (!areAdvertised && cluster.traffic.logOf(lost)?.tail?.mayBeTwoLogs) return false;
-  if (isOneCluster(cluster, origin.server, proof.server)) return true;
-  // The cluster of a broker is unknown if it is advertised by host name, or stopped before the first Metadata response.
-  if (lost.hasRedirected) return true;
-  const state = topic.stateOf(index);
-  if (state === undefined || state.leaderEpoch === 0 || proof.client.host !== origin.client.host) return false;
-  return lost.how === 'overwritten' || state.isr.length < state.replicas.length;
+function topicAfter(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): 'same' | 'new' | 'unknown' {
+  if (isSameTopic(cluster, truncated, truncation)) return 'same';
+  // A server that only imitates a broker may give every batch the same offset.
+  return truncated.leadership.batchCount === 1 || isNewTopic(cluster, truncated, truncation) ? 'new' : 'unknown';
+}
+
+/** What a broker acknowledged after the truncation, and beyond its successor's records, may be of a later epoch that it led again. */
+function isCutOff({ from, to, origin }: OffsetRange, { offset, proof, successor }: Truncation): boolean {
+  return to > offset && (successor === null || from < successor.to || !isAfter(origin.first, proof.last));
+}
+
+/** Whether the producer closed the connection before the response, which therefore acknowledged nothing. */
+function isAbandoned({ connection, origin }: OffsetRange): boolean {
+  return connection?.closing?.by === 'client' && isAfter(origin.last, connection.closing.at);
+}
+
+/** Whether the producer may have timed out: the response was late, and the producer sent nothing more on that connection. */
+function mayBeMissed({ connection, origin }: OffsetRange): boolean {
+  return elapsed(origin.first, origin.last) >= MIN_TIMEOUT_MILLIS && !(connection && isAfter(connection.latestRequest, origin.last));
+}
+
+/** A producer retries on a new connection. librdkafka puts the records of a request that timed out into new batches. */
+function isCopy(copy: OffsetRange, range: OffsetRange): boolean {
+  if (!shareTimestamps(copy, range) || copy.isMarker || copy.connection === range.connection) return false;
+  if (copy.connection === null) return copy.checksum === range.checksum ? copy.checksum !== null : mayBeMissed(range);
+  if (copy.origin.client !== range.origin.client || !isAfter(copy.origin.first, range.origin.first)) return false;
+  return copy.checksum === null ? copy.origin.server !== range.origin.server : copy.checksum === range.checksum || mayBeMissed(range);
+}
+
+function lacksBytes({ capture }: Cluster): boolean {
+  return Object.values(capture.record?.lost ?? {}).some(({ count, atEdges }) => count > (atEdges?.count ?? 0));
+}
+
+/** Whether something explains the truncation, other than a topic that was created again. */
+function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): boolean {
+  const { offset, proof, former, successor } = truncation;
+  if (successor === null) return true;
+  // The epochs of a new topic begin at 0 again.
+  const formerEpoch = Math.max(former.epoch, former.listedEpoch);
+  const isLaterEpoch = (epoch: number) => truncated.leadership.topicId !== null && formerEpoch >= 0 && epoch > formerEpoch;
+  if (isLaterEpoch(successor.epoch)) return true;
+  if (isNewTopic(cluster, truncated, truncation)) return false;
+  if (isLaterEpoch(successor.listedEpoch) || hasStopped(former, proof)) return true;
+  const broker = brokerAt(cluster, proof.server);
+  if (broker === brokerAt(cluster, former.first.server)) return false;
+  if (wasOutsideIsr(cluster, truncated.partition, broker, proof)) return true;
+  // Any leader change can lose what was written with acks=1, but only at the end of the log.
+  const isReplicated = [former, truncated.leadership].some(({ ranges }) => ranges.some(({ acks, to }) => acks === ACKS_ALL && to > offset));
+  return !isReplicated && (successor.epoch > Math.max(formerEpoch, 0) || 2 * offset >= former.to);
+}
+
+/** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */
+function isNewTopic(
+  cluster: Cluster,
+  { partition: { topic }, leadership }: TruncatedLeadership,
+  { proof, successor }: Truncation,
+): boolean {
+  const { topicId, first, end } = leadership;
+  if (topicId === null ? end?.errorCode === UNKNOWN_TOPIC && !hasStopped(leadership, proof) : topicId !== topic.id) return true;
+  if (successor?.epoch === 0 && brokerAt(cluster, proof.server) !== brokerAt(cluster, first.server)) return true;
+  return (deletions(cluster).get(topic) ?? []).some(
+    ({ origin }) => isAfter(origin.first, first.first) && isAfter(proof.last, origin.first),
+  );
+}
+
+const deletions = derived((cluster) =>
+  indexed(
+    operationsOf(cluster).flatMap((each) => (each.kind === 'topic-deleted' ? each : [])),
+    ({ topic }) => topic,
+  ),
+);
+
+/** Whether the broker closed a producer's connection between the last write and the proof, and not because it was idle. */
+function hasStopped({ ranges, last }: Leadership, proof: Origin): boolean {
+  return ranges.some(({ connection }) => {
+    if (connection?.closing?.by !== 'server') return false;
+    const { latestRequest, closing } = connection;
+    return isAfter(closing.at, last.first) && isAfter(proof.last, closing.at) && !(elapsed(latestRequest, closing.at) >= IDLE_MILLIS);
+  });
+}
+
+/** Whether the last ISR that was listed before a broker became the leader lacked that replica. */
+export function wasOutsideIsr(cluster: Cluster, partition: Partition, { nodeId }: Broker, asLeader: Origin): boolean {
+  const states = historiesOf(cluster, partition).flatMap((history) => history.states);
+  const before = states.findLast(({ leader, isr, since }) => leader !== nodeId && isr.length > 0 && isAfter(asLeader.last, since));
+  return before?.replicas.some((replica) => replica === nodeId && !before.isr.includes(replica)) ?? false;
+}
+
+const truncatedRanges = derived((cluster) =>
+  indexed(
+    truncatedLeaderships(cluster).flatMap(({ partition, leadership, truncations }) =>
+      leadership.ranges.flatMap((range) => {
+        const truncation = truncations.find((each) => isCutOff(range, each));
+        return truncation === undefined ? [] : { ...range, partition, from: Math.max(range.from, truncation.offset) };
+      }),
+    ),
+    ({ origin }) => origin.endpoint,
+  ),
+);
+
+/** Whether a batch that a broker appended is no longer in the log, even if a retry wrote its records again. */
+export function isRemoved(cluster: Cluster, { origin, topic, partition: index, baseOffset }: Produced): boolean {
+  const partition = topicAt(cluster, topic, origin.server).partition(index);
+  return (truncatedRanges(cluster).get(origin.endpoint) ?? []).some(
+    (range) =>
+      range.partition === partition &&
+      range.origin.server === origin.server &&
+      baseOffset >= range.from &&
+      baseOffset < range.to &&
+      !isAfter(origin.first, range.origin.first),
+  );
+}
+
+/** Whether a leader change may have removed one of two acknowledged copies of a batch, although the capture doesn't show it. */
+export function mayBeRemoved(cluster: Cluster, original: Produced, retry: Produced): boolean {
+  if (original.acks === ACKS_ALL) return false;
+  const { server, last } = retry.origin;
+  if (brokerAt(cluster, original.origin.server) !== brokerAt(cluster, server)) return true;
+  return (cluster.traffic.logOf(retry)?.history?.leaderships ?? []).some(({ end }) => {
+    const millis = end?.errorCode && end.origin.server === server ? elapsed(last, end.origin.last) : Number.NaN;
+    return millis >= 0 && millis < REQUEST_TIMEOUT_MILLIS;
+  });
 }

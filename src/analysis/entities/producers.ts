@@ -3,7 +3,7 @@ import type { Origin } from '../../origin/origin.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
-import { isRemoved } from './losses.ts';
+import { isRemoved, mayBeRemoved } from './losses.ts';
 import type { FetchPosition } from './positions.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
 
@@ -52,7 +52,10 @@ export const duplicatesOf = derived((cluster) => {
     .all()
     .filter(({ original }) => !ignored.has(original.origin.first))
     .filter(({ original, retry }) => !isRemoved(cluster, original) && !isRemoved(cluster, retry))
-    .map((each) => ({ ...each, retry: inPartition(cluster, each.retry) }));
+    .map(({ original, retry, isProven: areAcknowledged }) => {
+      const isProven = areAcknowledged && !mayBeRemoved(cluster, original, retry);
+      return { original, retry: inPartition(cluster, retry), isProven };
+    });
   return grouped(repeats, ({ retry, isProven }) => [retry.origin.client.serial, retry.topic, isProven]).map((group) => {
     const batches = grouped(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
     return {

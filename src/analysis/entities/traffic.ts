@@ -95,7 +95,7 @@ export function joinLogs<Item extends WithoutNames<PartitionLog>>(one: Item, oth
       one.markers && other.markers
         ? [...new Set([...one.markers, ...other.markers])].sort((a, b) => a - b)
         : (one.markers ?? other.markers),
-    tail: one.tail ?? other.tail,
+    history: one.history ?? other.history,
   };
 }
 

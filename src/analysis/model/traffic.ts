@@ -10,7 +10,7 @@ import { type Outcome, outcomeOf } from '../../protocol/schema/produce-outcome.t
 import { type Budget, type Limits, type PrioritizedEntry, Store } from './bounded.ts';
 import { originText } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
-import type { LogTail } from './log-tail.ts';
+import type { LogHistory } from './leadership.ts';
 import { Retries } from './retries.ts';
 import { Counter, Gauge, Resolution, secondsOf } from './series.ts';
 import { addMarker, addSkipped, type SkippedOffsets } from './skipped-offsets.ts';
@@ -95,7 +95,7 @@ export interface PartitionLog {
   /** The offsets of the latest transaction markers that consumers fetched, sorted. */
   markers: number[] | null;
   /** Shared by the partition's entries at all servers. Undefined until losses.ts has looked for one. */
-  tail: LogTail | null | undefined;
+  history: LogHistory | null | undefined;
 }
 
 /** The traffic under one name or id of a topic. */
@@ -423,6 +423,6 @@ function newLog(nameOrId: string, index: number, server: Server, resolution: Res
     lastStableOffset: null,
     skipped: null,
     markers: null,
-    tail: undefined,
+    history: undefined,
   };
 }

@@ -225,7 +225,9 @@ export class TrafficQuery {
           recordsUnconfirmed,
           recordsAborted: log.recordsAborted,
           recordsLost:
-            recordsProduced !== null && log.partition.log?.tail ? sumOf(losses.get(log.partition) ?? [], ({ records }) => records) : null,
+            recordsProduced !== null && log.partition.log?.history
+              ? sumOf(losses.get(log.partition) ?? [], ({ records }) => records)
+              : null,
           share: recordsProduced === null || all === 0 ? null : rounded(written(log) / all),
           bytesProduced,
           bytesConsumed,

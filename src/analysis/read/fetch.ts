@@ -1,3 +1,4 @@
+import { interned } from '../../base/collections.ts';
 import type { PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import { headersAt } from '../../protocol/decode/records/batch-headers.ts';
 import { skippedBatchesOf } from '../../protocol/decode/records/skipped-batches.ts';
@@ -69,6 +70,21 @@ export const fetches: Reader = {
     }
   },
 
+  OffsetForLeaderEpoch({ origin, request, response }, cluster, counts = cluster) {
+    if (request === null || response === null || counts !== cluster) return;
+    const { replicaId = CONSUMER } = request;
+    const currentEpochs = new ByPartition<number | undefined>();
+    for (const { topic, partitions } of request.topics)
+      for (const each of partitions) currentEpochs.set(topic, each.partition, each.currentLeaderEpoch);
+    for (const { topic, partitions } of response.topics) {
+      for (const { partition, errorCode, leaderEpoch: epoch = -1, endOffset } of partitions) {
+        if (errorCode !== 0 || endOffset < 0) continue;
+        const [currentEpoch, followerEnd] = [currentEpochs.get(topic, partition) ?? -1, Number.POSITIVE_INFINITY];
+        cluster.losses.epochEnded({ origin, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd });
+      }
+    }
+  },
+
   DeleteRecords({ origin, response }, cluster, { traffic } = cluster) {
     for (const { name: topic, partitions } of response?.topics ?? [])
       for (const { partitionIndex: partition, errorCode, lowWatermark } of partitions)
@@ -120,18 +136,31 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, counts: Co
   fetcher?.ended();
 }
 
-function readLosses(
-  { decoded, requestOutline }: ReadExchange<'Fetch'>,
-  { losses }: Cluster,
-  data: PartitionOutline,
-  log: PartitionLog,
-  event: Fetched,
-): void {
+function readLosses(exchange: ReadExchange<'Fetch'>, { losses }: Cluster, data: PartitionOutline, log: PartitionLog, event: Fetched): void {
+  const { decoded, requestOutline } = exchange;
   const replicaId = requestOutline?.replicaId ?? CONSUMER;
-  if (data.offset >= 0 && replicaId >= 0) losses.truncated(event, replicaId, data.offset);
-  if (log.tail === undefined) losses.link(log, event);
-  if (log.tail && event.batches.bytes > 0 && decoded.response !== null && losses.mayDiffer(log.tail, event.origin, replicaId >= 0))
-    losses.fetched(log.tail, event, headersAt(decoded.response, data.records, Boolean(decoded.exchange.response?.omittedBytes)));
+  if (data.offset >= 0 && replicaId >= 0) {
+    const { origin, topic, partition } = event;
+    const asked = followerPositions(exchange).get(topic, partition);
+    const [currentEpoch, followerEnd] = [asked?.currentLeaderEpoch ?? -1, asked?.fetchOffset || Number.POSITIVE_INFINITY];
+    losses.epochEnded({ origin, topic, partition, replicaId, endOffset: data.offset, epoch: -1, currentEpoch, followerEnd });
+  }
+  if (event.batches.bytes > 0 && losses.fetched(log, event) && log.history && decoded.response !== null)
+    losses.fetchedBatches(log.history, event, headersAt(decoded.response, data.records, Boolean(decoded.exchange.response?.omittedBytes)));
+}
+
+type FollowerPosition = { readonly currentLeaderEpoch?: number | undefined; readonly fetchOffset: number };
+const positionsByExchange = new WeakMap<ReadExchange, ByPartition<FollowerPosition>>();
+
+/** The partitions of a follower's request. They are indexed only once, since thousands may diverge in one response. */
+function followerPositions(exchange: ReadExchange<'Fetch'>): ByPartition<FollowerPosition> {
+  return interned(positionsByExchange, exchange, () => {
+    const positions = new ByPartition<FollowerPosition>();
+    for (const { topic, topicId, partitions } of exchange.request?.topics ?? [])
+      for (const { partition, currentLeaderEpoch, fetchOffset } of partitions)
+        positions.set(topic ?? topicId ?? '', partition, { currentLeaderEpoch, fetchOffset });
+    return positions;
+  });
 }
 
 function readSkipped(

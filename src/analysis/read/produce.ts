@@ -11,7 +11,10 @@ const MAX_LINEAR_SEARCH = 16;
 const TRANSACTIONS_V2 = 12;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
-export const produces: Reader = { Produce: (exchange, cluster, counts) => readProduce(exchange, cluster, true, counts) };
+export const produces: Reader = {
+  Produce: (exchange, cluster, counts) => readProduce(exchange, cluster, true, counts),
+  closed: (connection, closing, _session, { losses }) => losses.closed(connection, closing),
+};
 
 /** If `withVolumes` is false, this only tracks transactions, and skips the traffic totals, producer state and inference of topic names. */
 export function readProduce(
@@ -25,6 +28,7 @@ export function readProduce(
   if (request === null || request.acks === null) return;
   const { acks, transactionalId } = request;
   const results = response && resultsOf(response);
+  const connection = withVolumes && counts === cluster ? cluster.losses.requested(session.connection, origin) : null;
   for (let i = 0; i < request.topics.length; i++) {
     const sent = request.topics[i] as TopicOutline;
     const { topic } = sent;
@@ -43,10 +47,10 @@ export function readProduce(
       const log = traffic.ensureLog(event);
       if (withVolumes && traffic.produced(flow, log, event, result?.logAppendTimeMs ?? null))
         errors.sentAgain(origin, topic, batches.records);
-      if (withVolumes && counts === cluster) {
+      if (connection !== null) {
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, sent.isId, baseOffset, batches.checksum);
-        if (log !== null && errorCode !== null) cluster.losses.produced(log, event);
+        if (log !== null && errorCode !== null) cluster.losses.produced(log, event, connection);
         producers.sent(session.connection.stream, event, response?.throttleTimeMs);
       }
       if (transactionalId) transactions.produced(traffic, flow, event, transactionalId, decoded.exchange.apiVersion >= TRANSACTIONS_V2);

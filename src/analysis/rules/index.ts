@@ -71,6 +71,7 @@ import { packetLoss } from './network/packet-loss.ts';
 import { resetInTransit } from './network/reset-in-transit.ts';
 import { windowLimited } from './network/window-limited.ts';
 import { zeroWindow } from './network/zero-window.ts';
+import { offsetsWentBack } from './producers/offsets-went-back.ts';
 import { partitionHot } from './producers/partition-hot.ts';
 import { producerBacklog } from './producers/producer-backlog.ts';
 import { producerStopped } from './producers/producer-stopped.ts';
@@ -138,6 +139,7 @@ export const rules: readonly Rule[] = [
   configStorm,
   // Consumers and producers
   recordsLost,
+  offsetsWentBack,
   recordsPassedOver,
   deliveryLimitReached,
   lockExpired,

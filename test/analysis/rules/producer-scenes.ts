@@ -62,6 +62,8 @@ const failover = (baseOffset: number): ScriptedConnection[] => [
   },
 ];
 
+const twoWrites = [write(1, 3, {}), write(2, 3, { timestamp: NOW + 2000 }, { baseOffset: 3 })];
+
 export const producerScenes: readonly Scene[] = [
   {
     code: 'records-lost',
@@ -71,6 +73,14 @@ export const producerScenes: readonly Scene[] = [
       /^problem: Topic "orders" lost at least 3 acknowledged records .*"writer" wrote with acks=all.* offsets 5 to 7.* broker 2.* unclean/,
     also: ['leader-changed'],
     nearMiss: failover(8),
+  },
+  {
+    code: 'offsets-went-back',
+    about: 'the same broker reuses offsets without a restart; not if it continues the log',
+    trigger: [on(1, ...twoWrites, write(9, 1, { timestamp: NOW + 9000 }))],
+    script:
+      /^notice: The offsets of topic "orders" went back \| .* 6 records .* went back from offset 6 to 0\..* may have been deleted and created again/,
+    nearMiss: [on(1, ...twoWrites, write(9, 1, { timestamp: NOW + 9000 }, { baseOffset: 6 }))],
   },
   {
     code: 'partition-hot',

@@ -4,7 +4,7 @@ import { MAX_ACKNOWLEDGED_BATCHES } from '../../../src/limits.ts';
 import { ordersMetadata } from '../cluster-lab.ts';
 import { range } from '../group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
-import { type BatchOptions, batch, fetch, produce } from '../traffic-lab.ts';
+import { type BatchOptions, batch, fetch, produce, topicsOf } from '../traffic-lab.ts';
 
 const NOW = 1_700_000_000_000;
 const NOT_LEADER = 6;
@@ -28,14 +28,26 @@ const write = (time: number, baseOffset: number, more: Parameters<typeof produce
   produce(time, { 'orders-0': { records: [bytes], baseOffset } }, { acks: 1, ...more });
 const refused = (time: number) => produce(time, { 'orders-0': { records: [records(time)], errorCode: NOT_LEADER } }, { acks: 1 });
 const read = (time: number, bytes: Buffer) => fetch(time, { 'orders-0': {} }, { 'orders-0': { records: [bytes], highWatermark: 200 } });
-const diverges = (replicaId: number, endOffset: number) =>
-  fetch(6, { 'orders-0': {} }, { 'orders-0': { divergingEpoch: { epoch: 0, endOffset } } }, { fields: { replicaId } });
+const diverges = (replicaId: number, endOffset: number, asked = { fetchOffset: 106, currentLeaderEpoch: 1 }) =>
+  fetch(6, { 'orders-0': asked }, { 'orders-0': { divergingEpoch: { epoch: 0, endOffset } } }, { fields: { replicaId } });
+
+/** A consumer asks where epoch 1 ends. */
+function epochEnds(endOffset: number): ScriptedExchange {
+  const topics = topicsOf({ 'orders-0': { currentLeaderEpoch: 3, leaderEpoch: 1, endOffset } });
+  return { api: 23, version: 4, at: 7, request: { replicaId: -1, topics }, response: { throttleTimeMs: 0, topics } };
+}
+
+/** The client closes the connection at `closedAt`, even if a response is still to come. */
+const givenUp = (closedAt: number, connection: ScriptedConnection): ScriptedConnection => ({ ...connection, closedAt, isHalfClosed: true });
+const killed = (connection: ScriptedConnection): ScriptedConnection => ({ ...connection, closedBy: 'server' });
 
 const ALL = { acks: -1 };
 const listed = at(3, ordersMetadata(0));
 const moved = at(3, ordersMetadata(5, { leaderId: 2, leaderEpoch: 1 }));
 const writes = [write(1, 100), write(2, 102), write(3, 104)];
 const failover = [listed, at(1, ...writes), moved];
+const safeWrites = [write(1, 100, ALL), write(2, 102, ALL), write(3, 104, ALL)];
+const listedWithoutEpoch = (time: number, state = {}) => at(3, { ...ordersMetadata(time, state), version: 5 });
 const idempotent = (created: number, producerId: number) => records(created, { producerId, sequence: 0 });
 const byHostName = at(2, ordersMetadata(5, { leaderId: 2, leaderEpoch: 1, host: 'kafka-N' }));
 
@@ -69,6 +81,48 @@ const cases: Record<string, [lost: number, ...ScriptedConnection[]]> = {
   'the topic is created again': [0, at(1, ...writes), at(2, ordersMetadata(5, { leaderId: 2 }), write(6, 0))],
   'the other server is of another cluster': [0, ...failover, at(7, write(6, 102, ALL), metadata(7, [[1, '10.0.0.7', 9092]], 'b'))],
   'two unknown servers both go on': [0, at(1, ...writes, write(8, 106)), byHostName, at(2, write(6, 102))],
+  'a broker is killed, and comes back with an empty log': [6, killed(at(1, ...safeWrites)), at(1, write(9, 0, ALL))],
+  'a broker that stayed up starts again at offset 0': [0, listed, at(1, ...safeWrites), at(1, write(9, 0, ALL))],
+  'a leader from the ISR lacks records with acks=all': [
+    0,
+    listedWithoutEpoch(0),
+    at(1, ...safeWrites, refused(4)),
+    listedWithoutEpoch(5, { leaderId: 2 }),
+    at(2, write(6, 102, ALL)),
+  ],
+  'a leader from outside the ISR lacks records with acks=all': [
+    4,
+    listedWithoutEpoch(0, { isrNodes: [1] }),
+    at(1, ...safeWrites),
+    listedWithoutEpoch(5, { leaderId: 2, isrNodes: [2] }),
+    at(2, write(6, 102, ALL)),
+  ],
+  'a consumer learns that the epoch of the records has ended': [
+    4,
+    at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
+    at(2, epochEnds(102)),
+  ],
+  'the records may be of a later epoch than the one that ended': [0, listed, at(1, ...safeWrites), at(2, epochEnds(102))],
+  'a truncation is captured after the follower has led again': [
+    0,
+    at(3, ordersMetadata(0, { leaderEpoch: 2 })),
+    at(1, ...writes),
+    at(2, diverges(1, 90)),
+  ],
+  'the follower truncates a shorter log than it later has': [
+    0,
+    at(1, ...writes, refused(4)),
+    at(2, diverges(1, 90, { fetchOffset: 95, currentLeaderEpoch: -1 })),
+  ],
+  'the producer disconnects before the response': [0, ...failover, givenUp(7, at(1, write(4, 106, { takes: 5 }))), at(2, write(6, 106))],
+  'the producer waits for a late response': [2, ...failover, at(1, write(4, 106, { takes: 5 })), at(2, write(6, 106))],
+  'two producers lose many batches that alternate': [
+    398,
+    listed,
+    ...[0, 1].map((k) => at(1, ...range(100).map((n) => write(1 + n * 0.02 + k * 0.01, 4 * n + 2 * k, { clientId: `writer-${k}` })))),
+    moved,
+    at(2, write(6, 2)),
+  ],
   'a sole producer loses more batches than are kept': [
     1998,
     listed,
@@ -87,6 +141,77 @@ for (const [title, [lost, ...connections]] of Object.entries(cases)) {
     t.deepEqual(findings, lost === 0 ? [] : [lost]);
   });
 }
+
+const findingsWith = async (capture: Uint8Array | string, ...codes: string[]) =>
+  (await summary(capture)).flatMap((row) => (row.type === 'finding' && codes.includes(row.code) ? row : []));
+
+test('the count is a close lower bound if alternating batches had to be merged', async (t) => {
+  const writers = [0, 1].map((k) => at(1, ...range(2000).map((n) => write(1 + n * 0.002 + k * 0.001, 4 * n + 2 * k, { takes: 0.0005 }))));
+  const [lost = 0] = await lostIn([listed, ...writers, at(3, ordersMetadata(6, { leaderId: 2, leaderEpoch: 1 })), at(2, write(7, 4000))]);
+  t.true(Number(lost) > 3500 && Number(lost) <= 4000, `${lost}`);
+});
+
+test('a late response may not have been received if the capture lacks bytes', async (t) => {
+  const cutOff = { from: 'client', bytes: Uint8Array.of(0, 0, 1, 0, 0, 0, 0, 9), at: 6.5 } as const;
+  const successor = at(2, write(6, 106));
+  const connections = [...failover, at(1, write(4, 106, { takes: 5 })), { ...successor, script: [...successor.script, cutOff] }];
+  const findings = await findingsWith(captureOf(...connections), 'records-lost', 'offsets-went-back');
+  t.deepEqual(
+    findings.map(({ severity, title }) => [severity, title]),
+    [['notice', 'Topic "orders" may have lost 2 records written with acks=1']],
+  );
+  t.deepEqual(await lostIn(connections), [0]);
+});
+
+test('each leader change that loses records has its own finding', async (t) => {
+  const capture = captureOf(
+    ...failover,
+    at(2, write(6, 104)),
+    at(3, ordersMetadata(7, { leaderEpoch: 2 })),
+    at(1, write(8, 106), write(9, 108)),
+    at(3, ordersMetadata(10, { leaderId: 2, leaderEpoch: 3 })),
+    at(2, write(11, 108)),
+  );
+  const findings = await findingsWith(capture, 'records-lost');
+  t.deepEqual(
+    findings.map(({ text }) => text.match(/offsets \d+ to \d+/)?.[0]),
+    ['offsets 104 to 105', 'offsets 108 to 109'],
+  );
+});
+
+const retries: Record<string, [titles: string[], acks: number, retryOffset: number]> = {
+  'acks=all': [['Topic "orders" received 2 duplicate records'], -1, 108],
+  'acks=1': [['Topic "orders" may have received 2 duplicate records'], 1, 108],
+  'acks=1 and an offset that the new leader reused': [[], 1, 105],
+};
+
+for (const [title, [titles, acks, retryOffset]] of Object.entries(retries)) {
+  test(`the duplicates of a retry at another leader, with ${title}`, async (t) => {
+    const retry = at(2, write(6, retryOffset, { acks }, records(4)));
+    const findings = await findingsWith(captureOf(listed, moved, at(1, write(4, 106, { acks, takes: 5 })), retry), 'records-duplicated');
+    t.deepEqual(
+      findings.map((each) => each.title),
+      titles,
+    );
+  });
+}
+
+test('a real unclean election loses all the records of its epoch, and the finding names who forced it', async (t) => {
+  const [finding] = await findingsWith('test/data/findings/sequence-error-stops-a-producer.pcap.gz', 'records-lost');
+  t.regex(finding?.text ?? '', /lost 129 records at offsets 124 to 252\. Client "ops-admin" forced an unclean leader election/);
+  t.notRegex(finding?.text ?? '', /Probably/);
+});
+
+test('the oldest leaderships beyond MAX_ACKNOWLEDGED_BATCHES are dropped and reported', async (t) => {
+  const places = (fields: object) => Object.fromEntries(range(1000).map((n) => [`orders-${n}`, { records: [records(1)], ...fields }]));
+  const script = range(MAX_ACKNOWLEDGED_BATCHES / 1000 + 10).flatMap((n) => [
+    produce(n, places({ baseOffset: 2 * n })),
+    produce(n + 0.5, places({ errorCode: NOT_LEADER })),
+  ]);
+  const messages: string[] = [];
+  await traffic(captureOf(at(1, ...script)), { onDiagnostic: ({ message }) => void messages.push(message) });
+  t.regex(messages.join(), /10000 periods of partition leaders/);
+});
 
 test('a filter selects lost records by their Produce requests', async (t) => {
   const connections = [...failover, at(2, write(6, 102))];

@@ -43,7 +43,9 @@ export const recordsDuplicated: Rule = {
           message`the producer is not idempotent, and sent ${say.counted(batches, 'batch')} again${batches > 1 ? ', the first' : ''} after ${after}`,
           isProven
             ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
-            : message`the capture shows an acknowledgment only for the retry`,
+            : errorCode === 0
+              ? message`both copies were acknowledged with acks=1, but the leader changed, and the new one may lack a copy`
+              : message`the capture shows an acknowledgment only for the retry`,
         ],
         about: { topics, errors: errorCode ? [errorCode] : [] },
         count: records,

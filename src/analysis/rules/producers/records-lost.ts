@@ -1,11 +1,14 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
-import { type Loss, lossesOf } from '../../entities/losses.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { indexed, type NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { elapsed } from '../../../origin/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
+import { type Loss, lossesOf, wasOutsideIsr } from '../../entities/losses.ts';
+import { operationsOf } from '../../entities/operations.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { byPartition, factsOf, lossEvents, lossFinding, recordsAtOffsets } from './shared/loss-events.ts';
 
-const NAMED_PARTITIONS = 3;
 const ACTION_WITH_ACKS_ALL =
   'Send the lost records again. Check that unclean.leader.election.enable is false, and that min.insync.replicas is at least 2.';
 
@@ -16,7 +19,7 @@ export const recordsLost: Rule = {
     title: 'Acknowledged records lost',
     what:
       'A broker acknowledged records, and later the log was truncated below them, or other records got their offsets. ' +
-      'The count is a lower bound, and leaves out the records that a captured retry wrote again.',
+      'The count is a lower bound. It leaves out the records that a captured retry wrote again, and those whose producer had already disconnected.',
     causes: [
       'The producer uses acks=1, and the leader changed before its followers had the records.',
       'A replica that was not in the ISR became the leader in an unclean election.',
@@ -27,48 +30,47 @@ export const recordsLost: Rule = {
       'Send the lost records again. Set acks=all in the producer, and min.insync.replicas=2 on a topic with three replicas. ' +
       'Writes then fail while the ISR is smaller than that.',
   },
-  *find(cluster) {
-    for (const losses of indexed(lossesOf(cluster), ({ acknowledgedBy }) => acknowledgedBy).values())
-      yield* grouped(losses, ({ acks }) => [acks]).map(describe);
-  },
+  find: (cluster) => lossEvents(lossesOf(cluster)).map((losses) => describe(cluster, losses)),
 };
 
-function describe(losses: NonEmpty<Loss>): Finding {
-  const [{ acks, acknowledgedBy, partition }] = losses;
-  const origins = losses.map(({ origin }) => origin);
-  const topics = unique(losses, (each) => each.partition.topic);
-  const others = unique(losses, ({ missingAt }) => missingAt).filter((broker) => broker !== acknowledgedBy);
-  const count = sumOf(losses, ({ records }) => records);
-  const byPartition = [...indexed(losses, (each) => each.partition).values()];
-  const clients = say.clients(origins.map(({ client }) => client));
-  const setting = message`acks=${acks === -1 ? 'all' : acks}`;
-  return findingFrom(origins, {
-    title: message`${topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics)} lost at least ${say.counted(count, 'acknowledged record')} written with ${setting}`,
+function describe(cluster: Cluster, losses: NonEmpty<Loss>): Finding {
+  const [{ acks, partition, missingAt, proof }] = losses;
+  const { subject, count, setting, acknowledged, continued, successors } = factsOf(losses);
+  const election = successors.length > 0 && forcedElection(cluster, losses);
+  const mayBeUnclean = acks !== 1 && successors.length > 0 && !election;
+  return lossFinding(losses, {
+    title: message`${subject} lost at least ${say.counted(count, 'acknowledged record')} written with ${setting}`,
     text: [
-      message`${say.broker(acknowledgedBy)} acknowledged ${say.counted(count, 'record')} that ${clients} wrote with ${setting}`,
-      ...byPartition.slice(0, NAMED_PARTITIONS).map(offsetsOf),
-      byPartition.length > NAMED_PARTITIONS &&
-        message`the rest were in ${say.counted(byPartition.length - NAMED_PARTITIONS, 'other partition')}`,
-      others.length > 0
-        ? message`the leader changed, and ${say.brokers(others)} continued the log without these records`
-        : message`the same broker later continued the log without these records`,
-      acks === 1 && message`with acks=1, a leader acknowledges records before its followers have them`,
+      acknowledged,
+      ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} lost ${recordsAtOffsets(own)}`),
+      election && message`${say.actor(election.origin)} forced an unclean leader election for ${say.topic(election.topic)}`,
+      continued,
+      mayBeUnclean &&
+        wasOutsideIsr(cluster, partition, missingAt, proof) &&
+        message`${say.broker(missingAt)} was not in the last ISR that the capture shows before that`,
+      acks === 1 && !election && message`with acks=1, a leader acknowledges records before its followers have them`,
     ],
     // With acks=all, every member of the ISR had the records, so a leader without them was not a member.
-    probableCause: acks !== 1 && others.length > 0 && message`the leader election was unclean`,
+    probableCause: mayBeUnclean && message`the leader election was unclean`,
     action: acks === 1 ? undefined : ACTION_WITH_ACKS_ALL,
-    about: { topics, brokers: [acknowledgedBy, ...others] },
-    count,
-    last: spanOf([...origins, ...losses.map(({ proof }) => proof)]).last,
-    resource: partition.topic,
     harm: { kind: 'records-lost', count },
   });
 }
 
-function offsetsOf(losses: NonEmpty<Loss>): Message {
-  const first = losses.reduce((lowest, { firstOffset }) => Math.min(lowest, firstOffset), Number.POSITIVE_INFINITY);
-  const last = maxOf(losses, ({ lastOffset }) => lastOffset);
-  const count = sumOf(losses, ({ records }) => records);
-  const range = count === last - first + 1 ? message`at offsets ${first} to ${last}` : message`between offsets ${first} and ${last}`;
-  return message`${say.partitions([losses[0].partition])} lost ${say.counted(count, 'record')} ${first === last ? message`at offset ${first}` : range}`;
+const uncleanElections = derived((cluster) =>
+  indexed(
+    operationsOf(cluster).flatMap((each) => (each.kind === 'unclean-election' ? each : [])),
+    ({ topic }) => topic,
+  ),
+);
+
+/** An ElectLeaders request between the former leader's last write and the first sign of the loss. The clocks of two captures may differ. */
+function forcedElection(cluster: Cluster, losses: readonly Loss[]) {
+  for (const { partition, leadership, proof } of losses) {
+    const election = (uncleanElections(cluster).get(partition.topic) ?? []).find(
+      ({ origin }) => elapsed(leadership.last.first, origin.last) > 0 && elapsed(proof.last, origin.first) < PROPAGATION_MILLIS,
+    );
+    if (election !== undefined) return election;
+  }
+  return undefined;
 }

@@ -41,6 +41,8 @@ export interface Batches {
   bytes: number;
   firstOffset: number;
   nextOffset: number;
+  /** Of the last batch. */
+  leaderEpoch: number;
   /** A bit for each code of `compressionTypes`. */
   codecs: number;
   /** Of the last batch that is no marker; null for message format 0, which has no timestamps. */
@@ -85,6 +87,7 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
     }
     sum.bytes += batch.bytes;
     sum.nextOffset = batch.lastOffset + 1;
+    sum.leaderEpoch = batch.leaderEpoch;
     if (batch.isControl) continue;
     sum.count++;
     sum.isLogAppendTime = batch.magic === 0 ? null : batch.isLogAppendTime;
@@ -108,6 +111,7 @@ export function noBatches(): Batches {
     bytes: 0,
     firstOffset: -1,
     nextOffset: -1,
+    leaderEpoch: -1,
     codecs: 0,
     isLogAppendTime: null,
     magic: -1,

@@ -1,0 +1,111 @@
+// Finds the leaderships whose last offsets the log no longer has. Three things show that:
+//
+// - A later leader said that the epoch ends below them.
+// - A later leadership has other records at one of their offsets.
+// - A later leader appended below them.
+//
+// "Later" is decided by leader epoch. The times of packets decide only where an epoch is unknown.
+
+import { isAfter } from '../../origin/instants.ts';
+import type { Origin } from '../../origin/origin.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import { follows, goesBack, isInConflict, type Leadership, type LogHistory } from '../model/leadership.ts';
+import { mayBeSame, NEARBY_LEADERSHIPS } from '../model/losses.ts';
+import { isAdvertised, isOneCluster, mayBeOneCluster } from './brokers.ts';
+import { type Partition, topicAt } from './topics.ts';
+
+/** The log went on from `offset` without the records that a leadership had there. */
+export interface Truncation {
+  readonly offset: number;
+  /** The exchange that shows it. */
+  readonly proof: Origin;
+  /** Null if a leader reported the end of the epoch. */
+  readonly successor: Leadership | null;
+  /** The last leadership that the successor truncated. What happened between these two explains the truncation. */
+  readonly former: Leadership;
+}
+
+export interface TruncatedLeadership {
+  readonly partition: Partition;
+  readonly leadership: Leadership;
+  /** The reported end of its epoch, and then those of its successors in order. The first that cuts off a record is what removed it. */
+  readonly truncations: readonly Truncation[];
+  /** The leaderships in which a retry may have written its records again, itself included. */
+  readonly nearby: readonly Leadership[];
+}
+
+type Evidence = Omit<Truncation, 'former'>;
+
+export const truncatedLeaderships = derived((cluster) => cluster.losses.histories.flatMap((history) => truncatedIn(cluster, history)));
+
+function truncatedIn(cluster: Cluster, { topic, partition: index, leaderships }: LogHistory): TruncatedLeadership[] {
+  const all = leaderships.flatMap((leadership, at) => {
+    if (leadership.isFetched) return [];
+    const nearby = leaderships
+      .slice(Math.max(0, at - NEARBY_LEADERSHIPS), at + NEARBY_LEADERSHIPS + 1)
+      .filter(({ topicId }) => mayBeSame(topicId, leadership.topicId));
+    const evidence = evidenceAgainst(leadership, nearby);
+    return evidence.length === 0 ? [] : { leadership, nearby, evidence };
+  });
+  const formers = new Map(all.flatMap(({ leadership, evidence }) => evidence.map(({ successor }) => [successor, leadership] as const)));
+  return all.map(({ leadership, nearby, evidence }) => {
+    const partition = topicAt(cluster, topic, leadership.first.server).partition(index);
+    const truncations = evidence
+      .filter((each) => isOneLog(cluster, partition, leadership, each))
+      .map((each) => ({ ...each, former: (each.successor && formers.get(each.successor)) ?? leadership }));
+    return { partition, leadership, truncations, nearby };
+  });
+}
+
+function evidenceAgainst(leadership: Leadership, nearby: readonly Leadership[]): Evidence[] {
+  const { truncation } = leadership;
+  const reported = truncation === null ? [] : [{ offset: truncation.endOffset, proof: truncation.origin, successor: null }];
+  const successors = nearby.filter((each) => each.from < leadership.to && isLater(each, leadership));
+  return [
+    ...reported,
+    ...successors.flatMap((each) => [appendedBelow(leadership, each) ?? [], overwritten(leadership, each) ?? []].flat()),
+  ];
+}
+
+/** A broker that was frozen or cut off acknowledges with acks=1 until it learns of its successor, so the responses may be in any order. */
+export function isLater(one: Leadership, other: Leadership): boolean {
+  // With another capture's clock, a whole leadership may seem to come later, and so get the wrong epoch.
+  if (one.maxTimestamp < other.minTimestamp) return false;
+  const isSameServer = one.first.server === other.first.server && !one.isFetched;
+  if (!isSameServer && one.epoch >= 0 && other.epoch >= 0 && one.epoch !== other.epoch) return one.epoch > other.epoch;
+  return isAfter(one.first.first, other.first.first) && isAfter(one.last.first, other.last.first);
+}
+
+/** If one batch without idempotence went back, so did the lower ones, although they may be retries of older records. */
+function appendedBelow(leadership: Leadership, successor: Leadership): Evidence | undefined {
+  if (!follows(successor.first, leadership.last)) return undefined;
+  const ranges = successor.ranges.toSorted((one, other) => one.from - other.from);
+  const back = ranges.find((range) => goesBack(range, leadership));
+  const lowest = back && ranges.find((range) => range === back || range.producerId < 0);
+  return lowest && { offset: lowest.from, proof: lowest.origin, successor };
+}
+
+function overwritten({ ranges, to }: Leadership, successor: Leadership): Evidence | undefined {
+  const candidates = ranges.filter((range) => range.to > successor.from).sort((one, other) => one.from - other.from);
+  const replacements = successor.ranges.filter(({ from }) => from < to);
+  for (const range of candidates) {
+    const other = replacements.find((each) => isInConflict(range, each));
+    if (other !== undefined) return { offset: Math.max(range.from, other.from), proof: other.origin, successor };
+  }
+  return undefined;
+}
+
+/** Whether both servers had the same partition, and not topics of the same name in two clusters. */
+function isOneLog(cluster: Cluster, { topic, index }: Partition, { last, end }: Leadership, { proof, successor }: Evidence): boolean {
+  if (!mayBeOneCluster(cluster, last.server, proof.server)) return false;
+  if (last.server === proof.server || topic.isUnnamed) return true;
+  const isFollower = proof.client.nodeId !== null;
+  if (isFollower && proof.client.host === last.server.host) return true;
+  // Metadata doesn't advertise the listener that followers use.
+  const areAdvertised = isAdvertised(cluster, last.server) && (isAdvertised(cluster, proof.server) || isFollower);
+  if (!areAdvertised && isAfter(last.first, proof.last)) return false;
+  // The cluster of a broker is unknown if it is advertised by host name, or stopped before the first Metadata response.
+  if (isOneCluster(cluster, last.server, proof.server) || end?.errorCode || successor === null) return true;
+  const state = topic.stateOf(index);
+  return state !== undefined && state.leaderEpoch !== 0 && proof.client.host === last.client.host;
+}

@@ -1,0 +1,57 @@
+import type { NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { type Loss, possibleLossesOf } from '../../entities/losses.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { byPartition, factsOf, lossEvents, lossFinding, recordsAtOffsets } from './shared/loss-events.ts';
+
+export const offsetsWentBack: Rule = {
+  code: 'offsets-went-back',
+  docs: {
+    title: 'Offsets went back',
+    what:
+      'A partition continued below offsets that a broker had acknowledged, but the capture does not prove that records were lost. ' +
+      'These records are not counted as lost.',
+    causes: [
+      'The topic was deleted and created again.',
+      'A leader change or a restart that the capture does not show lost the records.',
+      'The producer timed out, and wrote the records again in a part of the traffic that the capture lacks.',
+    ],
+    routineWhen: 'The topic was created again on purpose.',
+    action:
+      "Look for a deletion of the topic or an election in the controller's log. If there was no deletion, check whether the records are in the topic.",
+  },
+  find: (cluster) =>
+    lossEvents(possibleLossesOf(cluster)).map((losses) => (losses[0].doubt === 'retry' ? mayBeRetried(losses) : mayBeNewTopic(losses))),
+};
+
+function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {
+  const { subject, acknowledged, continued } = factsOf(losses);
+  return lossFinding(losses, {
+    title: message`the offsets of ${subject} went back`,
+    text: [
+      acknowledged,
+      ...byPartition(
+        losses,
+        ([{ partition, leadership, truncatedAt }]) =>
+          message`${say.partitions([partition])} went back from offset ${leadership.to} to ${truncatedAt}`,
+      ),
+      continued,
+      message`the capture does not prove that a restart or an unclean election caused this`,
+      message`the topic may have been deleted and created again, or the records may have been lost`,
+    ],
+  });
+}
+
+function mayBeRetried(losses: NonEmpty<Loss>): Finding {
+  const { subject, count, setting, acknowledged, continued } = factsOf(losses);
+  return lossFinding(losses, {
+    title: message`${subject} may have lost ${say.counted(count, 'record')} written with ${setting}`,
+    text: [
+      acknowledged,
+      ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} was truncated below ${recordsAtOffsets(own)}`),
+      continued,
+      message`the response was late, so the producer may have written them again in traffic that the capture lacks`,
+    ],
+  });
+}
