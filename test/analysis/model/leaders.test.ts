@@ -40,7 +40,7 @@ async function partitionRow(connections: readonly ScriptedConnection[], until?: 
   return rows.find((row) => row.type === 'partition');
 }
 
-const [ONE_TO_TWO, AND_BACK] = ['broker 1 to broker 2', 'brokers 1 and 2 to brokers 1 and 2'];
+const [ONE_TO_TWO, AND_BACK] = ['broker 1 to broker 2', 'broker 1 to broker 2,broker 2 to broker 1'];
 
 // biome-ignore format: a table
 const cases: Record<string, [connections: ScriptedConnection[], leader: number, epoch: number | null, move?: string]> = {
@@ -73,7 +73,9 @@ for (const [name, [connections, leader, leaderEpoch, move]] of Object.entries(ca
     t.like(await partitionRow(connections), { leader, leaderEpoch });
     const rows = await summary(captureOf(...connections));
     const moves = rows.flatMap((row) =>
-      row.type === 'finding' && row.code === 'leader-changed' ? row.text.match(/from (.*?)\./)?.[1] : [],
+      row.type === 'finding' && row.code === 'leader-changed'
+        ? Array.from(row.text.matchAll(/from (.*?)\./g), ([, move]) => move).join()
+        : [],
     );
     t.deepEqual(moves, move === undefined ? [] : [move]);
   });
