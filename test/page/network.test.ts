@@ -2,6 +2,7 @@ import test from 'ava';
 import { runCli } from '../helpers/run-cli.ts';
 import { repeated, scripted } from '../helpers/tcp-script.ts';
 import { exchanges, lostSegment } from '../helpers/tcp-situations.ts';
+import { pageOf as writtenPage } from './incident.ts';
 
 const CUT = 'captures/network-cut-tls-headers.pcap.gz';
 const pageOf = async (...words: string[]) => (await runCli(['report', ...words, CUT])).stdout;
@@ -32,4 +33,13 @@ test('a fault is red only where it did harm', async (t) => {
 test('the lane of a lossy path says how many segments were retransmitted', async (t) => {
   const input = scripted([...exchanges(12), ...repeated(5, 1000, (at) => lostSegment(1000 + at, 300))]);
   t.true((await runCli(['report', '-'], { input })).stdout.includes('>loss: 5 segments retransmitted<'));
+});
+
+test("the network lane of a slow follower has its round trip beside another follower's", async (t) => {
+  const { report } = await writtenPage('test/data/findings/one-follower-holds-the-acks.pcap.gz');
+  t.like(report.network, { length: 1, 0: { name: '10.77.0.13' } });
+  t.deepEqual(
+    report.network[0]?.bands.filter(({ tone }) => tone === 'down').map(({ text }) => text),
+    ['follower 3: round trip 401 ms, confirms after 404 ms; follower 1: round trip 0.11 ms, confirms after 1 ms'],
+  );
 });

@@ -36,6 +36,7 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'delivery-limit-reached': /delivery count \d/,
   'fetch-busy-loop': /no records/,
   'fetch-sessions-lost': ERROR,
+  'follower-slow': /Fetch.*record/,
   'given-up': UNANSWERED,
   'health-checks': /before any data/,
   'isr-shrunk': /ISR/,

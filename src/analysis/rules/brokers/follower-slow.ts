@@ -63,7 +63,12 @@ function slowFollower(cluster: Cluster, periods: NonEmpty<SlowFollower>, flows: 
     probableCause: isNetwork
       ? message`the network of ${say.broker(broker)} is slow`
       : typeof path?.rttMillis === 'number' && message`${say.broker(broker)} is short of CPU or bandwidth, or its disks are slow`,
-    about: { brokers: [broker, ...leaders], clients, topics: unique(flows, ({ topic }) => topic) },
+    about: {
+      brokers: [broker],
+      servers: unique(periods, (period) => period.link.origin.server),
+      clients,
+      topics: unique(flows, ({ topic }) => topic),
+    },
     count: sumOf(periods, ({ count }) => count),
     ...spanOf(periods),
     ...sentBy(origin),
