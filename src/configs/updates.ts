@@ -33,11 +33,12 @@ export function updatesOf(resource: ConfigResource): Update[] {
   return updates;
 }
 
-/** The creations and deletions of a topic that are known to have happened, in order. */
+/** The deletions of a topic, and its creations if it is known to have existed before, in order. */
 export function topicEventsOf(resource: ConfigResource): Update[] {
-  return updatesOf(resource).filter(
-    ({ kind, write, records }) => kind !== 'alteration' && (records.length > 0 || (write && isAccepted(write))),
-  );
+  if (resource.deletions.length + resource.records.length === 0) return [];
+  return updatesOf(resource)
+    .filter(({ write, records }) => records.length > 0 || (write !== null && isAccepted(write)))
+    .filter(({ kind }, index) => kind === 'deletion' || (kind === 'creation' && index > 0));
 }
 
 /** The time to show for an update: that of its request, or else of its first record. */

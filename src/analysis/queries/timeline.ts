@@ -1,9 +1,12 @@
 import type { ConfigChange } from '../../configs/facts.ts';
+import { timeOf, topicEventsOf } from '../../configs/updates.ts';
 import type { HistoryRow, TimelineRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
+import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { compareTimes, isAfter } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
+import { TOPIC } from '../../protocol/schema/enums.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { brokerRows, type TimelineOptions } from './broker-values.ts';
@@ -26,6 +29,27 @@ export function* timelineRows(cluster: Cluster, options: TimelineOptions): Gener
 /** The `history` rows alone. */
 export function historyRows(cluster: Cluster, options: ConfigOptions): HistoryRow[] {
   return shownChanges(options).map((change) => historyRow(change, cluster, options));
+}
+
+/** The creations and deletions of the topics that have `history` rows. */
+export function* topicEventRows({ configs }: Cluster, options: ConfigOptions): Generator<TopicEventRow> {
+  const changed = new Set(shownChanges(options).flatMap(({ resource }) => (resource.type === TOPIC ? resource.name : [])));
+  for (const { resource, server } of changed.size === 0 ? [] : configs.inEachCluster(TOPIC)) {
+    const clusterId = configs.history.servers.clusterIdOf(server);
+    for (const event of changed.has(resource.name) ? topicEventsOf(resource) : []) {
+      const [{ kind, write }, at] = [event, timeOf(event)];
+      if (!options.scope.overlaps(at)) continue;
+      yield {
+        type: 'topic-event',
+        ...resourceMembers(resource),
+        ...(clusterId === null ? {} : { clusterId }),
+        time: isoTime(at),
+        ...options.packets.ref(at),
+        isDeletion: kind === 'deletion',
+        by: write && { clientId: write.client.id, client: write.endpoint, principal: write.principal },
+      };
+    }
+  }
 }
 
 /** By when each change had happened. That is never before the previous change of its config, whose time may be on another clock. */
@@ -69,6 +93,7 @@ function historyRow(change: ConfigChange, cluster: Cluster, options: ConfigOptio
     ...causes,
     evidence: change.evidence,
     effect: change.effect,
+    ...(change.op === 'CREATE' && write === null ? { isOfNewTopic: true } : {}),
     ...deletionMembers(write, cluster, options),
     ...authorOf(causes),
   };

@@ -3,6 +3,7 @@ import { loggersText } from '../../configs/loggers.ts';
 import { type Change, isReload } from '../../configs/wording.ts';
 import { hostOf } from '../../contract/address.ts';
 import type { HistoryRow, PacketRef } from '../../contract/rows.ts';
+import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
@@ -13,21 +14,31 @@ export interface ConfigHistory {
   readonly resources: readonly HistoryRow[];
   /** The changes of the first resource, in order of time. */
   readonly steps: readonly [HistoryRow, ...HistoryRow[]];
+  /** The deletions and new creations of the first resource, if it is a topic. */
+  readonly events: readonly TopicEventRow[];
 }
+
+type Entry = HistoryRow | TopicEventRow;
+
+/** One line of a table. Its events are those of one request. */
+export type Line = { readonly changes: NonEmpty<HistoryRow> } | { readonly events: NonEmpty<TopicEventRow> };
 
 /**
  * Order: direct changes, then changes inherited from a default, then new topics and writes that changed nothing. Each group is in order of
  * time.
  */
-export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
+export function configHistories(rows: readonly HistoryRow[], events: readonly TopicEventRow[]): ConfigHistory[] {
+  const byTopic = indexed(events, resourceId);
+  const eventsOf = (row: HistoryRow) => byTopic.get(resourceId(row)) ?? [];
   const single = grouped(datedByRequests(rows), ({ clusterId, resourceType, resourceName, key }) => [
     clusterId,
     resourceType,
     resourceName,
     key,
   ]);
-  const alike = grouped(single, (steps) =>
-    steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter, deleted }) => {
+  const alike = grouped(single, (steps) => [
+    eventsOf(steps[0]).map(({ isDeletion, time }) => [isDeletion, time]),
+    steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter }) => {
       const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
       return [
         // The loggers of one broker that only followed an ancestor share a history.
@@ -38,16 +49,15 @@ export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
         to.value,
         to.source,
         effect,
-        deleted?.packet,
         by.length,
         requests.length > 0 ? requests : notAfter?.slice(0, SECONDS),
       ];
     }),
-  );
+  ]);
   const histories = alike.map((group) => {
     const resources = group.map(([first]) => first);
     const keys = unique(resources, ({ key }) => key);
-    return { key: keys.length > 1 ? loggersText(keys) : group[0][0].key, steps: group[0], resources };
+    return { key: keys.length > 1 ? loggersText(keys) : group[0][0].key, steps: group[0], events: eventsOf(group[0][0]), resources };
   });
   return histories.sort((one, other) => rankOf(one) - rankOf(other));
 }
@@ -62,20 +72,55 @@ function datedByRequests(rows: readonly HistoryRow[]): HistoryRow[] {
   });
 }
 
+export function resourceId({ clusterId, resourceType, resourceName }: Entry): string {
+  return JSON.stringify([clusterId, resourceType, resourceName]);
+}
+
+/** The time of the request that made the change or, without one, of the first response or record with the new value. */
+export function timeOf(entry: Entry): string | null {
+  if (entry.type === 'topic-event') return entry.time;
+  return entry.by.length + entry.inherited.length > 0 ? entry.notBefore : entry.notAfter;
+}
+
+/** The events without the creations that one of the changes already reports. */
+export function otherEvents(events: readonly TopicEventRow[], changes: readonly HistoryRow[]): TopicEventRow[] {
+  const idOf = (entry: Entry) => `${resourceId(entry)} ${timeOf(entry)}`;
+  const reported = new Set(changes.filter(isOfNewTopic).map(idOf));
+  return events.filter((event) => event.isDeletion || !reported.has(idOf(event)));
+}
+
+/** Inserts lines of events among lines of changes, by time. The changes keep their order, which is that of their effect. */
+export function withEvents(lines: readonly NonEmpty<HistoryRow>[], events: readonly TopicEventRow[]): Line[] {
+  const ofRequests = grouped(events, ({ isDeletion, capture, packet, time }) => [isDeletion, capture, packet, time]);
+  const isBefore = ([one]: NonEmpty<Entry>, [other]: NonEmpty<Entry>) => (timeOf(one) ?? '') < (timeOf(other) ?? '');
+  ofRequests.sort((one, other) => Number(isBefore(other, one)) - Number(isBefore(one, other)));
+  const all: Line[] = [];
+  let taken = 0;
+  for (const line of lines) {
+    for (let next = ofRequests[taken]; next && isBefore(next, line); next = ofRequests[++taken]) all.push({ events: next });
+    all.push({ changes: line });
+  }
+  return all.concat(ofRequests.slice(taken).map((rest) => ({ events: rest })));
+}
+
 /** A row in the form that configs/wording.ts puts into words. */
 export function changeOf(row: HistoryRow): Change {
   const { resourceType: type, resourceName: name, key, from, to, effect, evidence, isSensitive: isSecret } = row;
   const [cause] = row.by;
   const edit = cause === undefined ? null : { key, op: cause.op, value: cause.value };
-  const op = cause?.apiName === 'CreateTopics' ? 'CREATE' : (cause?.op ?? null);
+  const op = isOfNewTopic(row) ? 'CREATE' : (cause?.op ?? null);
   return { resource: { type, name }, key, from, to, effect, evidence, isSecret, edit, op };
 }
 
 const SECONDS = '2026-11-29T18:13:47'.length;
 
-/** Whether the row is a config that a new topic was created with. */
-export function isInitial({ by, effect }: HistoryRow): boolean {
-  return by[0]?.apiName === 'CreateTopics' && effect === 'unknown';
+function isOfNewTopic(row: HistoryRow): boolean {
+  return row.isOfNewTopic === true || row.by[0]?.apiName === 'CreateTopics';
+}
+
+/** Whether the row is a config that a topic was created with, and no earlier value is known. */
+export function isInitial(row: HistoryRow): boolean {
+  return isOfNewTopic(row) && row.effect === 'unknown';
 }
 
 function rankOf({ steps }: ConfigHistory): number {
@@ -87,16 +132,15 @@ function rankOf({ steps }: ConfigHistory): number {
 export const NAMED_DELETES = 3;
 
 /**
- * Groups the rows into output lines. All of a client's writes that changed nothing share one line. So do one request's deletions of many
- * keys that may never have been set, which is typical of a reconciler's first run.
+ * The rows that are summarised in lines: a client's writes that changed nothing, and one request's deletions of many keys that may never
+ * have been set, which is typical of a reconciler's first run. Resources share a line only if the same requests wrote the same to each.
  */
-export function foldedRows(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[] {
-  const folds = indexed(rows, foldOf);
-  for (const [id, line] of folds)
-    if (id === null || (line[0].effect !== 'none' && new Set(line.map(({ key }) => key)).size <= NAMED_DELETES)) folds.delete(id);
-  return rows.flatMap((row) => {
-    const line = folds.get(foldOf(row)) ?? [row];
-    return line[0] === row ? [line] : [];
+export function foldedLines(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[] {
+  return [...indexed(rows, foldOf)].flatMap(([id, fold]) => {
+    if (id === null || (fold[0].effect === 'none' ? fold.length === 1 : unique(fold, ({ key }) => key).length <= NAMED_DELETES)) return [];
+    const writesOf = (ofResource: NonEmpty<HistoryRow>) =>
+      ofResource.map(({ resourceType, key, by: [cause] }) => [resourceType, key, cause?.op, cause?.capture, cause?.packet]);
+    return grouped(grouped(fold, resourceId), writesOf).map((alike) => alike.flat() as NonEmpty<HistoryRow>);
   });
 }
 

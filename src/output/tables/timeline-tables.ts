@@ -8,28 +8,42 @@ import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import { type Message, messageText, plain } from '../../contract/message.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import { resourceText } from '../../contract/resource-text.ts';
-import type { CauseMembers, HistoryRow, HistoryValue, TimelineRow, UnseenRow } from '../../contract/rows.ts';
+import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, UnseenRow } from '../../contract/rows.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
+import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { accessTable } from './access-tables.ts';
 import type { Cells } from './cells.ts';
-import { type ConfigHistory, changeOf, configHistories, foldedRows, isInitial } from './config-history.ts';
+import {
+  type ConfigHistory,
+  changeOf,
+  configHistories,
+  foldedLines,
+  isInitial,
+  type Line,
+  otherEvents,
+  resourceId,
+  timeOf,
+  withEvents,
+} from './config-history.ts';
 import { configId, noteTables } from './config-notes.ts';
-import { actorText, listedResource, listedText, listerKeeping, listText } from './row-words.ts';
+import { actorText, listedResource, listedText, listerKeeping, listText, type Sender } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
 import { unseenText } from './unseen-lines.ts';
-import { deletionText } from './write-tables.ts';
 
 /** A table is laid out in memory, so a longer one is printed in parts. */
 const PART_ROWS = 2000;
+/** A reconciler may write the same values to thousands of topics, with one request for each. */
+const MAX_FOLDED_LINES = 10;
+const IN_LOG = 'seen in the metadata log';
 
 /** The resources of some rows, as a list. */
-type NamesOf = (rows: readonly HistoryRow[]) => string;
+type NamesOf = (rows: readonly (HistoryRow | TopicEventRow)[]) => string;
 
 /** Each change once, then the configs that didn't change. Without a terminal, each change is one line. `type` is that of `--rows`. */
 export function* showTimeline(
-  rows: Iterable<TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | UnseenRow>,
+  rows: Iterable<TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow>,
   printer: TablePrinter,
   cells: Cells,
   type?: string,
@@ -38,9 +52,11 @@ export function* showTimeline(
   const chains = new SynonymChains();
   const access: AccessChangeRow[] = [];
   const notes: ConfigNoteRow[] = [];
+  const events: TopicEventRow[] = [];
   let list = listerKeeping([]);
   for (const row of rows) {
     if (row.type === 'history') changes.push(row);
+    else if (row.type === 'topic-event') events.push(row);
     else if (row.type === 'unseen') unseen.push(row);
     else if (row.type === 'value') values.add(row);
     else if (row.type === 'config-note') notes.push(row);
@@ -48,8 +64,13 @@ export function* showTimeline(
     else if (row.type === 'aclChange' || row.type === 'quotaChange') access.push(row);
     else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
-  const lines = foldedRows(changes);
-  const mayHaveChanged = lines.filter((line) => line.length === 1 || line[0].effect !== 'none').flat();
+  const folds = new Map(foldedLines(changes).flatMap((line) => line.map((row) => [row, line] as const)));
+  const lines = changes.flatMap((row): NonEmpty<HistoryRow>[] => {
+    const line = folds.get(row) ?? [row];
+    return line[0] === row ? [line] : [];
+  });
+  const isFolded = (row: HistoryRow) => folds.has(row);
+  const mayHaveChanged = changes.filter((row) => !isFolded(row) || row.effect !== 'none');
   const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
   const unchanged = [
     ...noteTables(notes, list, cells),
@@ -61,18 +82,24 @@ export function* showTimeline(
   if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
   const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
-  const listed = (row: HistoryRow) => listedResource(row, hasClusters && row.clusterId ? ` of cluster ${row.clusterId}` : '');
+  const listed = (row: HistoryRow | TopicEventRow) =>
+    listedResource(row, hasClusters && row.clusterId ? ` of cluster ${row.clusterId}` : '');
   const namesOf: NamesOf = (some) => list(grouped(some.map(listed), listedText).map(([first]) => first));
   if (printer.width === null) {
-    for (let at = 0; at < lines.length; at += PART_ROWS)
-      yield printer.print(lineTable(title, lines.slice(at, at + PART_ROWS), namesOf, cells));
+    const all = withEvents(lines, otherEvents(events, changes));
+    for (let at = 0; at < all.length; at += PART_ROWS)
+      yield printer.print(lineTable(title, all.slice(at, at + PART_ROWS), isFolded, namesOf, cells));
   } else if (changes.length > 0) {
-    const histories = configHistories(lines.filter(({ length }) => length === 1).flat());
+    const histories = configHistories(
+      changes.filter((row) => !isFolded(row)),
+      events,
+    );
     yield printer.text(cells.heading(title));
-    const isNew = ({ steps }: ConfigHistory) => steps.length === 1 && isInitial(steps[0]);
+    const isNew = ({ steps, events }: ConfigHistory) =>
+      steps.length === 1 && isInitial(steps[0]) && events.every(({ isDeletion }) => isDeletion);
     for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
-    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), namesOf, cells))}`;
-    const folded = lines.filter(({ length }) => length > 1);
+    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
+    const folded = lines.filter(([row]) => isFolded(row));
     if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, namesOf, cells))}`;
     const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
     for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
@@ -83,7 +110,7 @@ export function* showTimeline(
   if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
 }
 
-function historyTable({ key, resources, steps }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
+function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
   const valueCells = (state: HistoryValue) => [
     cells[state.value === null ? 'muted' : 'good'](valueText(steps[0], state)),
     cells.muted(meaningOf(key, state.value)),
@@ -97,40 +124,66 @@ function historyTable({ key, resources, steps }: ConfigHistory, namesOf: NamesOf
         ? 'not in the capture'
         : '';
   const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), cells.muted(origin)]];
+  // The history begins with the first change, or with the deletion that led to it.
+  const earlier = events.filter(({ time }) => (time ?? '') < (timeOf(first) ?? ''));
+  const shown = events.slice(earlier.at(-1)?.isDeletion ? earlier.length - 1 : earlier.length);
+  const rows = withEvents(
+    steps.map((step) => [step]),
+    otherEvents(shown, steps),
+  ).map((line) => {
+    if ('changes' in line)
+      return line.changes.flatMap((step) => [cells.clock(timeOf(step)), ...valueCells(step.to), reasonCell(step, cells)]);
+    return [cells.clock(line.events[0].time), cells.muted('-'), cells.plain(''), eventCell(line.events, 'the topic', cells)];
+  });
   const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
     title: key,
     note: namesOf(resources),
     columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
     prose: true,
-    rows: [...before, ...steps.map((step) => [cells.clock(timeOf(step)), ...valueCells(step.to), reasonCell(step, cells)])],
+    rows: [...before, ...rows],
   };
 }
 
-/** The configs that topics were created with, and kept. */
-function newTopicTable(histories: readonly ConfigHistory[], namesOf: NamesOf, cells: Cells): Table {
+/** The configs that topics were created with and kept, and the deletions of these topics. */
+function newTopicTable(histories: readonly ConfigHistory[], events: readonly TopicEventRow[], namesOf: NamesOf, cells: Cells): Table {
+  const creations = grouped(histories, ({ resources, steps }) => [
+    steps[0].notBefore,
+    resources.map((row) => [row.resourceName, row.clusterId]),
+  ]);
+  const byFirstStep = new Map(creations.map((group) => [group[0].steps[0], group]));
+  const topics = new Set(histories.flatMap(({ resources }) => resources.map(resourceId)));
+  const lines = withEvents(
+    Array.from(byFirstStep.keys(), (step) => [step]),
+    events.filter((event) => topics.has(resourceId(event))),
+  );
   return {
     title: 'New topics',
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
-    rows: grouped(histories, ({ resources, steps }) => [steps[0].notBefore, resources.map((row) => [row.resourceName, row.clusterId])]).map(
-      (group) => {
-        const [{ resources, steps }] = group;
-        const configs = group.map(({ key, steps: [{ to }] }) => configText(key, to.value)).join(', ');
-        const did = `created ${namesOf(resources)} with ${configs}`;
-        const [{ by, deleted }] = steps;
-        const texts = [...by.map((cause) => requestText(cause, did, cells)), ...(deleted ? [deletionText(deleted, cells)] : [])];
-        return [cells.clock(timeOf(steps[0])), cells.plain(texts.join('; '))];
-      },
-    ),
+    rows: lines.map((line) => {
+      if ('events' in line) return [cells.clock(line.events[0].time), eventCell(line.events, namesOf(line.events), cells)];
+      const [step] = line.changes;
+      const group = byFirstStep.get(step) as NonEmpty<ConfigHistory>;
+      const configs = group.map(({ key, steps: [{ to }] }) => configText(key, to.value)).join(', ');
+      const [[cause], names] = [step.by, namesOf(group[0].resources)];
+      const text = cause ? requestText(cause, `created ${names} with ${configs}`, cells) : `${names} created with ${configs}, ${IN_LOG}`;
+      return [cells.clock(timeOf(step)), cells.plain(text)];
+    }),
   };
 }
 
-function requestText(cause: CauseMembers, did: string, cells: Cells): string {
+function eventCell([{ isDeletion, by, ...packet }, ...others]: NonEmpty<TopicEventRow>, topics: string, cells: Cells): Cell {
+  const did = isDeletion ? `deleted ${topics}` : `created ${topics} again`;
+  if (by !== null) return cells.notable(requestText({ ...by, ...packet }, did, cells));
+  return cells.notable(`${topics} ${others.length > 0 ? 'were' : 'was'} ${isDeletion ? 'deleted' : 'created again'}, ${IN_LOG}`);
+}
+
+function requestText(cause: Sender & PacketRef, did: string, cells: Cells): string {
   return `${actorText(cause)} ${did} ${nonBreaking(`(packet ${cells.packetText(cause)})`)}`;
 }
 
-function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, cells: Cells): Table {
+function lineTable(title: string, lines: readonly Line[], isFolded: (row: HistoryRow) => boolean, namesOf: NamesOf, cells: Cells): Table {
   const valueCell = (row: HistoryRow, state: HistoryValue) => {
     const meaning = meaningOf(row.key, state.value);
     return cells.good(valueText(row, state) + (meaning && ` (${meaning})`));
@@ -138,7 +191,13 @@ function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], namesO
   return {
     title,
     columns: ['time', 'resource', 'key', 'from', 'to', 'by'].map((heading) => ({ heading })),
-    rows: lines.map((line) => {
+    rows: lines.map((each) => {
+      if ('events' in each) {
+        const [event] = each.events;
+        const [none, topics] = [cells.muted('-'), each.events.length > 1 ? 'the topics' : 'the topic'];
+        return [cells.clock(event.time), cells.subject(namesOf(each.events)), none, none, none, eventCell(each.events, topics, cells)];
+      }
+      const line = each.changes;
       const [row] = line;
       const isOneValue = line.every(({ key, to }) => key === row.key && to.value === row.to.value);
       return [
@@ -147,19 +206,35 @@ function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], namesO
         cells.plain(keysText(line)),
         isInitial(row) || !isOneValue ? cells.muted('-') : valueCell(row, row.from),
         isOneValue ? valueCell(row, row.to) : cells.muted('-'),
-        line.length === 1 ? reasonCell(row, cells) : foldedCell(line, isOneValue ? 'it' : 'them', cells),
+        isFolded(row) ? foldedCell(line, `${verbsText(line)} ${isOneValue ? 'it' : 'them'}`, cells) : reasonCell(row, cells),
       ];
     }),
   };
 }
 
 function foldedTable(lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, cells: Cells): Table {
+  const editsText = (line: NonEmpty<HistoryRow>) =>
+    grouped(line, verbOf)
+      .map((alike) => `${verbOf(alike[0])} ${keysText(alike)}`)
+      .join(' and ');
+  const more = lines.length - MAX_FOLDED_LINES;
   return {
     title: 'Writes that show no change',
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
-    rows: lines.map((line) => [cells.clock(timeOf(line[0])), foldedCell(line, `${keysText(line)} of ${namesOf(line)}`, cells)]),
+    rows: lines
+      .slice(0, MAX_FOLDED_LINES)
+      .map((line) => [cells.clock(timeOf(line[0])), foldedCell(line, `${editsText(line)} of ${namesOf(line)}`, cells)]),
+    footers: more > 0 ? [cells.muted(`and ${more} more, which --topic or a pipe shows`)] : [],
   };
+}
+
+function verbOf({ by }: HistoryRow): string {
+  return by[0]?.op === 'DELETE' ? 'deleted' : 'set';
+}
+
+function verbsText(line: NonEmpty<HistoryRow>): string {
+  return unique(line, verbOf).join(' or ');
 }
 
 function keysText(line: NonEmpty<HistoryRow>): string {
@@ -167,25 +242,17 @@ function keysText(line: NonEmpty<HistoryRow>): string {
   return keys.length > 2 ? `${keys.length} keys` : keys.join(', ');
 }
 
-function foldedCell(line: NonEmpty<HistoryRow>, what: string, cells: Cells): Cell {
+function foldedCell(line: NonEmpty<HistoryRow>, did: string, cells: Cells): Cell {
   const causes = line.flatMap(({ by }) => by);
-  const verbs = unique(causes, ({ op }) => (op === 'DELETE' ? 'deleted' : 'set')).join(' or ');
   const count = unique(causes, ({ capture, packet }) => `${packet} ${capture}`).length;
   const repeats = count === 1 ? '' : `, ${count} times until ${cells.times.clock(timeOf(line.at(-1) as HistoryRow))}`;
   const outcome = textOf(effectMessage(changeOf(line[0]))) ?? 'the capture does not show whether any was set';
   const spelling = line.map((row) => textOf(readBackMessage(changeOf(row)))).find(Boolean);
-  return cells.muted(
-    `${requestText(causes[0] as CauseMembers, `${verbs} ${what}`, cells)}${repeats}; ${outcome}${spelling ? `; ${spelling}` : ''}`,
-  );
+  return cells.muted(`${requestText(causes[0] as CauseMembers, did, cells)}${repeats}; ${outcome}${spelling ? `; ${spelling}` : ''}`);
 }
 
 function textOf(words: Message | null): string | null {
   return words && messageText(words);
-}
-
-/** The time of the request that made the change or, without one, of the first response or record with the new value. */
-function timeOf({ by, inherited, notBefore, notAfter }: HistoryRow): string | null {
-  return by.length + inherited.length > 0 ? notBefore : notAfter;
 }
 
 /** A null value is withheld, or not in the capture. Without an override, a config may still have a static value. */
@@ -195,7 +262,7 @@ function valueText({ isSensitive }: HistoryRow, { value, source, isDefault, isSe
 }
 
 function reasonCell(row: HistoryRow, cells: Cells): Cell {
-  const { by, inherited, from, to, effect, evidence, broker, notBefore, notAfter } = row;
+  const { by, inherited, from, to, effect, evidence, broker } = row;
   const request = (cause: CauseMembers, did: string) => requestText(cause, did, cells);
   const causes = [
     ...by.map((cause) => request(cause, actionText(cause, 'it', row))),
@@ -203,24 +270,27 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
       request(cause, `${actionText(cause, cause.key, row)} on ${resourceText(cause.resourceTypeName, cause.resourceName)}`),
     ),
   ];
-  const when = evidence.includes('metadata-log')
-    ? 'seen in the metadata log'
-    : `between ${cells.times.clock(notBefore)} and ${cells.times.clock(notAfter)}`;
   const showsNewSource =
     effect === 'changed' && to.sourceName !== null && from.source !== to.source && (from.value === to.value || causes.length === 0);
   const text = [
-    causes.length > 0 ? listText(causes) : `nobody in this capture, ${when}`,
+    causes.length > 0 ? listText(causes) : unrequestedText(row, cells),
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     textOf(effectMessage(changeOf(row))),
     textOf(readBackMessage(changeOf(row))),
-    row.deleted && deletionText(row.deleted, cells),
     showsNewSource && `now ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
-    causes.length === 0 && isStaticChange(row) && "such a value changes with the broker's file and a restart",
   ]
     .filter(Boolean)
     .join('; ');
   return effect === 'none' ? cells.muted(text) : causes.length === 0 || effect === 'not-applied' ? cells.notable(text) : cells.plain(text);
+}
+
+/** What is known of a change whose request is not in the capture. */
+function unrequestedText(row: HistoryRow, cells: Cells): string {
+  const between = `between ${cells.times.clock(row.notBefore)} and ${cells.times.clock(row.notAfter)}`;
+  if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
+  const when = row.evidence.includes('metadata-log') ? IN_LOG : between;
+  return `${row.isOfNewTopic ? `the topic was created${isInitial(row) ? '' : ' again'}` : 'nobody in this capture'}, ${when}`;
 }
 
 function actionText({ apiName, op, value }: CauseMembers, config: string, row: HistoryRow): string {

@@ -2,6 +2,7 @@ import { indexed, unique } from '../../../base/collections.ts';
 import { type ConfigChange, LOOK_BACK, mayHaveEffect } from '../../../configs/facts.ts';
 import { THE_END } from '../../../configs/level.ts';
 import { mayFollowAncestor } from '../../../configs/loggers.ts';
+import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
@@ -11,8 +12,8 @@ import { canonical, isSameValue } from '../../../protocol/schema/config-verdicts
 import { BROKER, BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { isOneCluster } from '../../entities/brokers.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import { adminOperations } from '../requests/operations.ts';
 
 /** What became of a config after a change. */
 export interface Outcome {
@@ -36,9 +37,15 @@ const lastChanges = derived(({ configs }) => {
   return found;
 });
 
-export const topicDeletions = derived((cluster) =>
-  indexed(adminOperations(cluster), (each) => (each.kind === 'topic-deleted' ? each.topic : null)),
-);
+/** When each topic was deleted, as a request or the metadata log shows. */
+const topicDeletions = derived((cluster) => {
+  const times = new Map<Topic, PacketPosition[]>();
+  for (const configured of cluster.configs.inEachCluster(TOPIC)) {
+    const deletions = topicEventsOf(configured.resource).filter(({ kind }) => kind === 'deletion');
+    if (deletions.length > 0) times.set(topicOfConfig(cluster, configured), deletions.map(timeOf));
+  }
+  return times;
+});
 
 /** One outcome for each config among the changes, for its earliest change. */
 export function outcomesOf(cluster: Cluster, changes: readonly ConfigChange[]): Outcome[] {
@@ -48,7 +55,7 @@ export function outcomesOf(cluster: Cluster, changes: readonly ConfigChange[]): 
     // A config without an override follows the default, which may have changed since.
     const end = (last.to.isSet === false && cluster.configs.valueAt(resource, key, undefined, server)) || last.to;
     const ofTopic = resource.type === TOPIC ? topicDeletions(cluster).get(topicOfConfig(cluster, change)) : undefined;
-    const deletedAt = ofTopic?.find(({ origin }) => isAfter(origin.first, at))?.origin.first ?? null;
+    const deletedAt = ofTopic?.find((deleted) => isAfter(deleted, at)) ?? null;
     const isAsBefore = isSameValue(from.value, end.value) || (from.isSet === false && to.isSet !== false && end.isSet === false);
     const byBroker = last.to.isSet === false ? differingDefaults(cluster, last) : [];
     return { change, last, end, byBroker, deletedAt, isRestored: last !== change && deletedAt === null && isAsBefore };

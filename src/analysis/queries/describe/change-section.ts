@@ -1,6 +1,7 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
+import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
 import { actionMessage, effectMessage, readBackMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import type { Section } from '../../../contract/description.ts';
@@ -56,6 +57,7 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
     ...writeEvents(facts, writes, actor),
     ...operationEvents(facts, operationsAbout(facts, subjects), actor),
     ...increaseEvents(facts, subjects),
+    ...loggedTopicEvents(facts, subjects),
   ];
   return events.length === 0
     ? { title: 'Changes', absent: subjects.brokers.length > 0 ? 'changes of its configs' : 'admin changes' }
@@ -189,6 +191,19 @@ function operationEvents(facts: PageFacts, operations: readonly Operation[], act
       ];
     },
   }));
+}
+
+/** The deletions and new creations of topics whose requests are not in the capture. */
+function loggedTopicEvents({ cluster, scope }: PageFacts, subjects: Subjects): Event[] {
+  const isConcerned = concerning(subjects);
+  return [...cluster.configs.inEachCluster(TOPIC)].flatMap(({ resource, server }) =>
+    topicEventsOf(resource).flatMap((event) => {
+      const [at, topic] = [timeOf(event), topicAt(cluster, resource.name, server)];
+      if (event.write !== null || !scope.overlaps(at) || !isConcerned({ topics: [topic] })) return [];
+      const verb = event.kind === 'deletion' ? 'deleted' : 'created again';
+      return { first: at, last: at, weight: 3, text: () => [message`the metadata log shows that ${say.topic(topic)} was ${verb}`] };
+    }),
+  );
 }
 
 /** Such a change happened between the last response with the old count and the first one with the new count. */
