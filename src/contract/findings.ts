@@ -102,14 +102,3 @@ export type FindingCode = (typeof findingCodes)[number];
 export function isSecurityRisk({ code, severity }: { readonly code: FindingCode; readonly severity: FindingSeverity }): boolean {
   return code === 'secrets-readable' && severity === 'problem';
 }
-
-/** The line lists at most this many routine events, and counts the others. */
-const MAX_ROUTINE_EVENTS = 4;
-
-/** The line that routine events share in tables and the report; null if there is none. */
-export function routineText(findings: readonly { readonly routine?: string }[]): string | null {
-  const events = [...new Set(findings.flatMap(({ routine }) => routine ?? []))];
-  const more = events.length - MAX_ROUTINE_EVENTS;
-  const shown = more > 1 ? [...events.slice(0, MAX_ROUTINE_EVENTS), `${more} more events`] : events;
-  return events.length === 0 ? null : `Routine: ${shown.join('; ')}.`;
-}

@@ -2,10 +2,10 @@ import test from 'ava';
 import { runInProcess } from '../../helpers/run-cli.ts';
 import { captureFile, removeCaptures } from '../../page/incident.ts';
 import { connectionFrom, ordersMetadata } from '../cluster-lab.ts';
-import { range } from '../group-lab.ts';
+import { changed, connectionOnPort, heartbeat, join, range, sync } from '../group-lab.ts';
 import { alter, captureOf, describe, type ScriptedConnection, timeAt } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
-import { batch, produce } from '../traffic-lab.ts';
+import { batch, commit, produce } from '../traffic-lab.ts';
 
 test.after.always(removeCaptures);
 
@@ -62,4 +62,29 @@ test('many findings fit one screen, which has every root problem', async (t) => 
   t.is(text.match(/✖/g)?.length, problems.length);
   t.true(text.split('\n').length <= 52, text);
   t.regex(text, /All findings: kafka-dissect summary --full/);
+});
+
+test('beside a problem, notices are cut to their titles before its symptoms are', async (t) => {
+  const changes = ['segment.ms', 'flush.ms', 'segment.jitter.ms'].map((key, index) =>
+    connectionFrom(`ops${key}`, [alter(2 + index, 'topic:orders', [[key, 0, '60000']])]),
+  );
+  const text = await screen([monitor, ...producers, ...changes], 'summary');
+  t.regex(text, /Records of cart-\*/);
+  t.regex(text, /• {2}Config segment\.jitter\.ms .* \(\d\d:\d\d:\d\d\)\n\n +All findings/);
+});
+
+test('the title of a stall names the one member that owns all its partitions', async (t) => {
+  const fields = (n: number) => ({ baseOffset: 10 * n, records: [batch(10)] });
+  const writes = range(90).map((n) => produce(n, { 'orders-0': fields(n), 'orders-1': fields(n) }));
+  const offsets = (n: number) => ({ committedOffset: 10 * n + 10 });
+  const commits = range(10).map((n) =>
+    changed(commit(n + 0.5, 'billing', { 'orders-0': offsets(n), 'orders-1': offsets(n) }), { memberId: 'a' }),
+  );
+  const beats = (memberId: string) => range(16).map((n) => heartbeat(11 + 5 * n, memberId));
+  const stuck = connectionOnPort('stuck', 0, join(0, 1, 'a'), sync(0.1, 'a', [0, 1]), commits, beats('a'));
+  const other = connectionOnPort('other', 1, join(0, 1, 'b'), sync(0.1, 'b', [2]), beats('b'));
+  const titleWith = async (...members: ScriptedConnection[]) =>
+    (await findingsIn([connectionOnPort('writer', 9, writes), ...members])).find(({ code }) => code === 'consumer-stopped')?.title ?? '';
+  t.regex(await titleWith(stuck, other), /in 2 partitions of client "stuck"$/);
+  t.regex(await titleWith(stuck), /of topic "orders"$/);
 });
