@@ -49,6 +49,11 @@ const cases: readonly (readonly [title: string, script: ScriptedExchange[], expe
     [line(0, SECRET), line(1, SECRET)],
   ],
   ['--show-secrets prints it', [secret('hunter2')], [line(0, 'altered broker 1: ssl.key.password=hunter2')], ['--show-secrets']],
+  [
+    'a topic that is created again is no repeat',
+    [create({ x: '1' }), create({ x: '1' })],
+    [0, 1].map((at) => line(at, 'created topic orders: x=1')),
+  ],
   ['values are escaped', [write('\u001b[2J')], [line(0, 'altered topic orders: x=\\u001b[2J')]],
   [
     'a generic client id comes with its host',

@@ -60,9 +60,10 @@ export class WriteRun {
   }
 
   /** Whether a write that is no repeat belongs in this line. */
-  accepts(decoded: DecodedExchange, { edits }: AcceptedWrite): boolean {
+  accepts(decoded: DecodedExchange, { title, edits }: AcceptedWrite): boolean {
+    if (this.#count >= MAX_NAMES || this.#titles.has(title)) return false;
     const other = [writerOf(decoded, this.#view), { apiKey: decoded.exchange.apiKey, edits }];
-    return this.#count < MAX_NAMES && JSON.stringify(other) === JSON.stringify([this.#writer, this.#action]);
+    return JSON.stringify(other) === JSON.stringify([this.#writer, this.#action]);
   }
 
   add({ exchange, start }: DecodedExchange, { title }: AcceptedWrite): void {

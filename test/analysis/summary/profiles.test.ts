@@ -337,6 +337,15 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   ],
   'a producer that may have moved to another broker': [
     [app(1, brokers(0, 3), write(1)), { ...until(70), client: '10.0.0.8:40000' }],
+    [],
+    /Sent nothing to broker 1 in the last 69 s; it may have used other brokers/,
+  ],
+  'a producer that went silent at two of three brokers': [
+    [
+      app(1, brokers(0, 3), write(1)),
+      { ...until(70), client: '10.0.0.8:40000', server: '10.0.0.2:9092' },
+      { ...until(70), client: '10.0.0.7:40007' },
+    ],
     ['silent'],
     /Sent nothing to the captured brokers in the last 69 s/,
   ],

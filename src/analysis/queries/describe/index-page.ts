@@ -1,5 +1,6 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
+import { capturePointText } from '../../../contract/capture-point.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
@@ -8,6 +9,7 @@ import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/broker
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { capturePoint } from '../../inference/capture-point.ts';
 import { overrideSections } from './config-sections.ts';
 import { clusterCoverage, damagedExchanges, pageHead } from './coverage.ts';
 import { volumeOf } from './flow-sections.ts';
@@ -45,8 +47,9 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];
+  const point = capturePoint(facts.cluster);
   return {
-    title: isChosen ? choiceTitle(resources, counts.length > 0) : plain('Overview'),
+    title: isChosen ? choiceTitle(resources, counts.length > 0) : plain(point ? `Overview ${capturePointText(point)}` : 'Overview'),
     ...(isOfConfigs
       ? { introduction: [introduction] }
       : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts.serverUsages)], facts.flows)),
