@@ -6,19 +6,21 @@ import { bodyValue, type StructValue } from '../../src/protocol/decode/values.ts
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { frame, type ScriptedExchange } from '../analysis/lab.ts';
-import { faultsOf } from '../configs/simulation/checker.ts';
+import { faultsOf, isOmission } from '../configs/simulation/checker.ts';
 import { EMPTY_CLUSTER, type Read, type State, stateAfter, type Write } from '../configs/simulation/cluster.ts';
 import { BROKERS, brokersOf, isTopic, keysOf, RESOURCES } from '../configs/simulation/keys.ts';
 import { outputOf } from '../configs/simulation/output.ts';
 import { requestText, type Step, seedsFromEnvironment, seriesOf } from '../configs/simulation/series.ts';
 import { Truth } from '../configs/simulation/truth.ts';
-import { exchangeOf, METADATA, timed } from '../configs/simulation/wire.ts';
+import { exchangeOf, METADATA } from '../configs/simulation/wire.ts';
 import { planOf } from '../helpers/messages.ts';
 import { Flag, pcapFile } from '../helpers/packets.ts';
-import { scratchFile } from '../helpers/scratch.ts';
+import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
+import { configTwins, timedPackets } from './config-twins.ts';
 import { whyNotLive } from './proof.ts';
 import { stopAll, until } from './running.ts';
 import { startTcpdump } from './tcpdump.ts';
+import { writeTwin } from './twins.ts';
 import { type Ports, send, startTwoBrokers } from './two-brokers.ts';
 
 // Sends random series of config reads and writes to two real brokers. Every response, and the cluster's state after every step, must be
@@ -58,19 +60,30 @@ for (const seed of seedsFromEnvironment() ?? SEEDS) {
     t.teardown(() => tcpdump.stop());
     await send(ports.captured[1], 'console', METADATA);
     for (const step of series.steps) state = await play(t, step, state);
-    const times = [0, ...series.steps.filter(({ missing }) => missing === 'nothing').map(({ at }) => at)];
+    const capturedSteps = series.steps.filter(({ missing }) => missing === 'nothing').length;
     const isClosed = (packets: readonly Uint8Array[] = []) => packets.filter((packet) => flagsOf(packet) & Flag.fin).length >= 2;
     await until(
       () => 'the last packet',
-      () => isClosed(connectionsIn(file)[times.length - 1]),
+      () => isClosed(connectionsIn(file)[capturedSteps]),
       WAIT_MS,
     );
     await tcpdump.stop();
     t.regex(tcpdump.words, /^0 packets dropped by kernel/m);
 
-    // The steps were sent without pauses, so their packets get the times of the series afterwards.
-    writeFileSync(file, pcapFile(connectionsIn(file).flatMap((packets, index) => timed(packets, times[index] as number))));
+    const connections = connectionsIn(file);
+    const { first, ofStep } = timedPackets(series, connections);
+    writeFileSync(file, pcapFile([...first, ...ofStep.flat()]));
     t.deepEqual(faultsOf(truth, await outputOf(file)), [], truth.story().join('\n'));
+
+    for (const twin of configTwins(series, connections, seed)) {
+      const twinTruth = new Truth(twin.series);
+      const faults = faultsOf(twinTruth, await outputOf(...writeTwin(scratchFolder(t), 'series', twin)));
+      t.deepEqual(
+        faults.filter((fault) => !isOmission(fault)),
+        [],
+        [twin.name, ...twinTruth.story()].join('\n'),
+      );
+    }
   });
 }
 

@@ -5,15 +5,17 @@ import { scratchFolder } from '../helpers/scratch.ts';
 import { Brokers } from './faults/brokers.ts';
 import { mismatchesOf } from './faults/checker.ts';
 import { Clients } from './faults/clients.ts';
+import { falseStatementsIn } from './faults/false-statements.ts';
 import { Recorder } from './faults/recorder.ts';
 import { capturePath, provenLost, type Truth, truthPath, VIEWS } from './faults/truth.ts';
+import { capturesOf } from './faults/views.ts';
 import { whyNotLive } from './proof.ts';
 import { stopAll } from './running.ts';
 
 // Injects random faults into three real brokers, and compares our rows with the clients' logs and the final partition logs.
 
-/** Loses records in an election, moves a replica, deletes records and kills a broker. It is short because no broker restarts. */
-const DEFAULT_SEED = 2202;
+/** Loses records in an election, moves a replica, deletes records, creates a topic again and kills a broker. It is short because no broker restarts. */
+const DEFAULT_SEED = 69_909;
 /** An overloaded machine can fence a healthy broker or drop packets. Only the recording is then repeated, never a failed check. */
 const MAX_RECORDINGS = 3;
 
@@ -41,6 +43,8 @@ for (const seed of seedsFromEnvironment('FAULT_SEEDS') ?? (keptSeeds.length > 0 
     const mismatches: string[] = [];
     for (const view of VIEWS)
       for (const text of await mismatchesOf(truth, capturePath(folder, seed, view), view)) mismatches.push(`${view}: ${text}`);
+    for (const capture of await capturesOf(folder, seed))
+      for (const text of await falseStatementsIn(truth, capture)) mismatches.push(`${capture.name}: ${text}`);
     t.deepEqual(mismatches, [], truth.events.join('\n'));
   });
 }

@@ -7,6 +7,7 @@ import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
+import org.apache.kafka.common.config.*;
 import org.apache.kafka.common.serialization.*;
 
 /** Runs all clients of faults.live.ts in one JVM. Reads a JSON command from each line, and prints its result: see faults/clients.ts. */
@@ -97,6 +98,7 @@ public class FaultClients {
 
   static Object administer(Admin admin, String operation, TopicPartition partition, JsonNode command) throws Exception {
     String topic = partition.topic();
+    var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     switch (operation) {
       case "createTopic" -> {
         var assignment = new HashMap<Integer, List<Integer>>();
@@ -104,6 +106,17 @@ public class FaultClients {
         admin.createTopics(List.of(new NewTopic(topic, assignment))).all().get();
       }
       case "deleteTopic" -> admin.deleteTopics(List.of(topic)).all().get();
+      case "setConfigs" -> {
+        var edits = new ArrayList<AlterConfigOp>();
+        for (var config : command.get("configs").properties())
+          edits.add(new AlterConfigOp(new ConfigEntry(config.getKey(), config.getValue().asText()), AlterConfigOp.OpType.SET));
+        admin.incrementalAlterConfigs(Map.of(resource, edits)).all().get();
+      }
+      case "configs" -> {
+        var values = new HashMap<String, String>();
+        for (var entry : admin.describeConfigs(List.of(resource)).all().get().get(resource).entries()) values.put(entry.name(), entry.value());
+        return values;
+      }
       case "elect" -> admin.electLeaders(ElectionType.PREFERRED, Set.of(partition)).partitions().get();
       case "reassign" -> {
         var target = new NewPartitionReassignment(integers(command.get("replicas")));

@@ -8,7 +8,7 @@ import { Running, until } from '../running.ts';
 
 export const RELEASE = '4.3.0';
 export const BROKERS = [1, 2, 3];
-const CONTROLLER = 9;
+export const CONTROLLER = 9;
 const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg';
 const START_TIMEOUT_MS = 300_000;
 export const PORTS = { clients: 9092, replication: 9091, controller: 9093 };

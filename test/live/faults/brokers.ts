@@ -67,7 +67,7 @@ export class Brokers {
   }
 
   captureFilter(view: View): string {
-    const ports = view === 'clients' ? [this.#ports.clients] : [this.#ports.clients, this.#ports.replication];
+    const ports = view === 'clients' ? [this.#ports.clients] : [this.#ports.clients, this.#ports.replication, this.#ports.controller];
     return ports.flatMap((port) => ['src', 'dst'].map((side) => `(${side} net ${hostOf(0)}/24 and tcp ${side} port ${port})`)).join(' or ');
   }
 

@@ -17,6 +17,8 @@ interface Operations {
   readLog: [Partition, { start: number; values: string[] }];
   createTopic: [{ topic: string; assignment: readonly (readonly number[])[] }, null];
   deleteTopic: [{ topic: string }, null];
+  setConfigs: [{ topic: string; configs: Readonly<Record<string, string>> }, null];
+  configs: [{ topic: string }, Record<string, string>];
   elect: [Partition, null];
   reassign: [Partition & { replicas: readonly number[] }, null];
   deleteRecords: [Partition & { offset: number }, null];

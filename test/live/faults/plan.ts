@@ -1,16 +1,17 @@
 import { Random } from '../../bench/random.ts';
 import { BROKERS } from '../cluster/cluster.ts';
-import type { Partition } from './truth.ts';
+import { FAULT_KINDS, type FaultKind, LEADER_CHANGES, type Partition } from './truth.ts';
 
-const LEADER_CHANGES = ['election', 'stop', 'kill', 'freeze'] as const;
-const KINDS = [...LEADER_CHANGES, 'reassignment', 'DeleteRecords'] as const;
+const DAY_MS = 86_400_000;
 
 export interface Fault {
-  readonly kind: (typeof KINDS)[number];
-  /** A stop, kill or freeze hits the leader of this partition. */
+  readonly kind: FaultKind;
+  /** A stop, kill or freeze hits the leader of this partition, and a recreation its topic. */
   readonly target: Partition;
   /** Before the fault, the leader's followers are held back while it acknowledges this many records. With 0, they are not held back. */
   readonly unreplicated: number;
+  /** Before the fault, two clients set these values of retention.ms on the topic at the same time. No value occurs twice in a plan. */
+  readonly retentions: readonly [number, number];
 }
 
 export interface Plan {
@@ -24,7 +25,7 @@ export interface Plan {
   readonly staysDown: boolean;
 }
 
-/** Three or four random faults. Seeds that are divisible by 4 never hold back followers. */
+/** Three to five random faults. Seeds that are divisible by 4 never hold back followers. */
 export function planFor(seed: number): Plan {
   const random = new Random(seed);
   const replicas = (count: number) => [...BROKERS, ...BROKERS].slice(random.below(BROKERS.length)).slice(0, count);
@@ -33,12 +34,14 @@ export function planFor(seed: number): Plan {
     { topic: `clicks${seed}`, assignment: [replicas(2), replicas(2)] },
   ];
   const partitions = topics.flatMap(({ topic, assignment }) => assignment.map((_, partition) => ({ topic, partition })));
-  const faults = Array.from({ length: 3 + random.below(2) }, () => {
+  const faults = Array.from({ length: 3 + random.below(3) }, (_, index) => {
     const isHeld = seed % 4 !== 0 && random.next() < 0.4;
+    const retention = (writer: number) => (1 + random.below(30)) * DAY_MS + (1 + 2 * index + writer) * 60_000;
     return {
-      kind: random.pick(isHeld ? LEADER_CHANGES : KINDS),
+      kind: random.pick(isHeld ? LEADER_CHANGES : FAULT_KINDS),
       target: random.pick(partitions),
       unreplicated: isHeld ? 1 + random.below(12) : 0,
+      retentions: [retention(0), retention(1)] as const,
     };
   });
   return {

@@ -1,7 +1,7 @@
 import { deepStrictEqual, match, ok } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { BROKERS } from '../cluster/cluster.ts';
+import { BROKERS, hostOf } from '../cluster/cluster.ts';
 import type { Running } from '../running.ts';
 import { startTcpdump } from '../tcpdump.ts';
 import type { Brokers } from './brokers.ts';
@@ -11,11 +11,13 @@ import { type Fault, type Plan, planFor } from './plan.ts';
 import {
   capturePath,
   type FinalLog,
+  type Injected,
   inPartition,
   nameOf,
   type Partition,
   type PartitionState,
   provenLost,
+  type RetentionWrite,
   type Truth,
   truthPath,
   VIEWS,
@@ -24,6 +26,11 @@ import { Workload } from './workload.ts';
 
 /** Of these clients, only the operator is captured. */
 const [OPERATOR, HIDDEN_ADMIN, LOG_READER] = ['operator', 'hidden-admin', 'log-reader'];
+/** Captured clients that write configs. Each also sets a key of its own, which shows that a broker has applied its request. */
+const WRITERS = [
+  { clientId: 'terraform', ownKey: 'segment.ms' },
+  { clientId: 'oncall', ownKey: 'flush.ms' },
+];
 const OFFSETS_TOPIC = '__consumer_offsets';
 
 /** Plays one seed's plan, and writes its captures and its truth. */
@@ -35,9 +42,12 @@ export class Recorder {
   readonly #plan: Plan;
   readonly #workload: Workload;
   readonly #events: string[] = [];
+  readonly #injected: Injected[] = [];
+  readonly #retentionWrites: RetentionWrite[] = [];
   readonly #tcpdumps: Running[] = [];
   /** The values of each partition from offset 0, as last read. */
   readonly #values = new Map<string, readonly string[]>();
+  readonly #deletedValues = new Map<string, readonly string[]>();
 
   constructor(brokers: Brokers, clients: Clients, folder: string, seed: number) {
     this.#brokers = brokers;
@@ -86,10 +96,12 @@ export class Recorder {
   async #play(): Promise<void> {
     const { faults, staysDown } = this.#plan;
     this.#log('the clients start');
-    await this.#clients.open(OPERATOR, 'admin', this.#brokers.bootstrap('clients'));
+    for (const client of [OPERATOR, ...WRITERS.map(({ clientId }) => clientId)])
+      await this.#clients.open(client, 'admin', this.#brokers.bootstrap('clients'));
     await this.#workload.start(this.#brokers.bootstrap('clients'));
     await this.#workload.overwrite();
-    for (const fault of faults) {
+    for (const [round, fault] of faults.entries()) {
+      await this.#writeRetentions(fault, round);
       await this.#inject(fault);
       await this.#brokers.settled();
       this.#brokers.releaseFollowers();
@@ -101,6 +113,27 @@ export class Recorder {
     await this.#brokers.settled();
   }
 
+  /** The value that remains shows which of the two requests the controller applied last. */
+  async #writeRetentions({ target: { topic }, retentions }: Fault, round: number): Promise<void> {
+    await this.#brokers.settled();
+    await eventually('the configs', () => this.#clients.call(OPERATOR, 'configs', { topic }));
+    const generation = this.#workload.generationOf(topic);
+    const writers = WRITERS.map((writer, index) => ({ ...writer, value: String(retentions[index]) }));
+    await Promise.all(
+      writers.map(({ clientId, ownKey, value }) =>
+        this.#clients.call(clientId, 'setConfigs', { topic, configs: { 'retention.ms': value, [ownKey]: value } }),
+      ),
+    );
+    const last = await eventually('both writes', async () => {
+      const configs = await this.#clients.call(HIDDEN_ADMIN, 'configs', { topic });
+      return writers.every(({ ownKey, value }) => configs[ownKey] === value) && configs['retention.ms'];
+    });
+    for (const { clientId, value } of writers[0]?.value === last ? writers.toReversed() : writers) {
+      this.#log(`${clientId} set retention.ms of ${topic} to ${value}`);
+      this.#retentionWrites.push({ topic, clientId, value, round, generation });
+    }
+  }
+
   async #inject({ kind, target, unreplicated }: Fault): Promise<void> {
     const { leader, replicas } = await this.#stateOf(target);
     const followers = replicas.filter((node) => node !== leader);
@@ -110,6 +143,7 @@ export class Recorder {
       await this.#workload.write('acks-1', target, unreplicated);
     }
     this.#log(`${kind}: ${nameOf(target)}, led by broker ${leader}`);
+    this.#injected.push({ kind, topic: target.topic, host: hostOf(leader) });
     switch (kind) {
       case 'election':
         await this.#reassign(target, [...followers, leader]);
@@ -122,6 +156,11 @@ export class Recorder {
         );
       case 'DeleteRecords':
         return this.#deleteRecords(target);
+      case 'recreation':
+      case 'hidden recreation':
+        return this.#workload.duringRecreation(target.topic, () =>
+          this.#recreate(target.topic, kind === 'recreation' ? OPERATOR : HIDDEN_ADMIN),
+        );
       default:
         return this.#brokers.takeDown(leader, kind);
     }
@@ -147,6 +186,20 @@ export class Recorder {
     await eventually('DeleteRecords', () => this.#clients.call(OPERATOR, 'deleteRecords', { ...target, offset }));
   }
 
+  /** Creates the topic again with its first assignment, so the leaders may stay or change. */
+  async #recreate(topic: string, admin: string): Promise<void> {
+    for (const partition of this.#plan.partitions.filter((each) => each.topic === topic)) {
+      const name = nameOf(partition);
+      this.#deletedValues.set(name, [...(this.#deletedValues.get(name) ?? []), ...(await this.#readLog(partition)).values]);
+      this.#values.delete(name);
+    }
+    const exists = async () => (await this.#brokers.settled()).some((state) => state.topic === topic);
+    await this.#clients.call(admin, 'deleteTopic', { topic });
+    await eventually('the deletion', async () => !(await exists()));
+    for (const created of this.#plan.topics) if (created.topic === topic) await this.#clients.call(admin, 'createTopic', created);
+    await eventually('the creation', exists);
+  }
+
   /** Lets the captures see the final offsets and states, ends them, and then reads the logs. */
   async #conclude(): Promise<Truth> {
     const { group, topics, partitions, faults } = this.#plan;
@@ -156,6 +209,7 @@ export class Recorder {
     const states: PartitionState[] = [];
     for (const { topic } of [{ topic: OFFSETS_TOPIC }, ...topics])
       states.push(...(await eventually('a description', () => this.#clients.call(OPERATOR, 'describe', { topic }))));
+    for (const { topic } of topics) await eventually('the last configs', () => this.#clients.call(OPERATOR, 'configs', { topic }));
     await this.#awaitProbe('last-probe');
     await Promise.all(this.#tcpdumps.map((tcpdump) => tcpdump.stop()));
     this.#log('the captures end');
@@ -169,9 +223,10 @@ export class Recorder {
       const committed = await eventually('a committed offset', () =>
         this.#clients.call(HIDDEN_ADMIN, 'committed', { ...partition, group }),
       );
-      logs.push({ ...partition, committed, ...(await this.#readLog(partition)) });
+      const deletedValues = this.#deletedValues.get(nameOf(partition)) ?? [];
+      logs.push({ ...partition, committed, deletedValues, ...(await this.#readLog(partition)) });
     }
-    return { events: this.#events, group, states, logs, sent };
+    return { events: this.#events, faults: this.#injected, retentionWrites: this.#retentionWrites, group, states, logs, sent };
   }
 
   async #readLog(target: Partition): Promise<Pick<FinalLog, 'logStartOffset' | 'values'>> {

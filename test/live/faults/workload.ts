@@ -24,8 +24,11 @@ export class Workload {
   readonly #clients: Clients;
   readonly #plan: Plan;
   readonly #consumed = new Set<string>();
+  readonly #generations = new Map<string, number>();
+  #bootstrap = '';
   #isRunning = true;
-  #loops = 0;
+  #isPaused = false;
+  #pendingSteps = 0;
   #nextValue = 0;
 
   constructor(clients: Clients, plan: Plan) {
@@ -34,10 +37,9 @@ export class Workload {
   }
 
   async start(bootstrap: string): Promise<void> {
-    const { group, groupProtocol, compression, topics, partitions } = this.#plan;
-    const settings = { 'group.id': group, 'group.protocol': groupProtocol, 'auto.offset.reset': 'earliest', 'enable.auto.commit': false };
-    await this.#clients.open(CONSUMER, 'consumer', bootstrap, settings);
-    await this.#clients.call(CONSUMER, 'subscribe', { topics: topics.map(({ topic }) => topic) });
+    const { compression, partitions } = this.#plan;
+    this.#bootstrap = bootstrap;
+    await this.#startConsumer();
     void this.#repeat(POLL_PAUSE_MS, () => this.#poll().then(() => this.#commit()));
     for (const producer of PRODUCER_IDS) {
       await this.#clients.open(producer, 'producer', bootstrap, { ...PRODUCERS[producer], 'compression.type': compression });
@@ -48,8 +50,34 @@ export class Workload {
     await eventually('the first consumed record', () => this.#consumed.size > 0);
   }
 
+  async #startConsumer(): Promise<void> {
+    const { group, groupProtocol, topics } = this.#plan;
+    const settings = { 'group.id': group, 'group.protocol': groupProtocol, 'auto.offset.reset': 'earliest', 'enable.auto.commit': false };
+    await this.#clients.open(CONSUMER, 'consumer', this.#bootstrap, settings);
+    await this.#clients.call(CONSUMER, 'subscribe', { topics: topics.map(({ topic }) => topic) });
+  }
+
   stop(): void {
     this.#isRunning = false;
+  }
+
+  /** How often the topic has been created again. */
+  generationOf(topic: string): number {
+    return this.#generations.get(topic) ?? 0;
+  }
+
+  /**
+   * Pauses the loops while `recreate` runs, so that each record is known to belong to the old topic or to the new one. The producers stay
+   * connected. The consumer is restarted, because its position would be one in the old topic.
+   */
+  async duringRecreation(topic: string, recreate: () => Promise<void>): Promise<void> {
+    this.#isPaused = true;
+    await this.#awaitPendingSteps();
+    await this.#clients.call(CONSUMER, 'close', {});
+    await recreate();
+    await this.#startConsumer();
+    this.#generations.set(topic, this.generationOf(topic) + 1);
+    this.#isPaused = false;
   }
 
   /** Sends records until `count` of them are acknowledged, and returns those. */
@@ -61,7 +89,8 @@ export class Workload {
   /** Writes to each partition until its log is longer than ever before, so that other records take the offsets of the lost ones. */
   async overwrite(): Promise<void> {
     const fill = async (partition: Partition) => {
-      const highest = highestOffset(inPartition(this.sent, partition));
+      const current = inPartition(this.sent, partition).filter(({ generation }) => generation === this.generationOf(partition.topic));
+      const highest = highestOffset(current);
       for (let count = 1; count > 0; ) count = highest - highestOffset(await this.write('idempotent', partition, count));
     };
     await Promise.all(this.#plan.partitions.map(fill));
@@ -70,11 +99,15 @@ export class Workload {
   /** Stops the loops, and leaves the group with a different lag in each partition. The consumer has then seen the end of each log. */
   async finish(): Promise<void> {
     this.stop();
-    await eventually('the pending records', () => this.#loops === 0);
+    await this.#awaitPendingSteps();
     await this.overwrite();
     await this.#writeAndConsume(() => 1);
     await eventually('the last commit', () => this.#poll().then(() => this.#commit()));
     await this.#writeAndConsume((index) => 3 * index);
+  }
+
+  async #awaitPendingSteps(): Promise<void> {
+    await eventually('the pending records', () => this.#pendingSteps === 0);
   }
 
   async #writeAndConsume(countFor: (index: number) => number): Promise<void> {
@@ -88,7 +121,7 @@ export class Workload {
   }
 
   async #send(producer: Producer, target: Partition): Promise<Sent | false> {
-    const record = { ...target, value: `${producer} ${this.#nextValue++}` };
+    const record = { ...target, value: `${producer} ${this.#nextValue++}`, generation: this.generationOf(target.topic) };
     const sent: Sent = await this.#clients.call(producer, 'send', record).then(
       (offset) => ({ ...record, offset }),
       (error: Error) => ({ ...record, error: error.message }),
@@ -107,9 +140,11 @@ export class Workload {
 
   /** Ignores errors, which are expected during a fault. */
   async #repeat(pauseMs: number, step: () => Promise<unknown>): Promise<void> {
-    this.#loops++;
-    while (this.#isRunning) await Promise.allSettled([step(), setTimeout(pauseMs)]);
-    this.#loops--;
+    const counted = () => {
+      this.#pendingSteps++;
+      return step().finally(() => this.#pendingSteps--);
+    };
+    while (this.#isRunning) await Promise.allSettled([this.#isPaused || counted(), setTimeout(pauseMs)]);
   }
 }
 
