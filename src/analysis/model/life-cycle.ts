@@ -122,7 +122,7 @@ export class LifeCycle {
   requested(origin: Origin): void {
     const { apiKey } = origin;
     if (isAfter(origin.last, this.latest.last)) this.latest = origin;
-    else if (isAfter(this.first.first, origin.first)) this.first = origin;
+    if (isAfter(this.first.first, origin.first)) this.first = origin;
     if (!this.#hasWorked && workApis.has(apiKey)) {
       this.#hasWorked = true;
       this.quickRuns = 0;
