@@ -54,17 +54,18 @@ const follower = (times: number[], more: Partial<ScriptedConnection> = { closedB
 const steadily = Array.from({ length: 30 }, (_, index) => 2 * index + 1);
 const heldBack = connectionFrom('shop', [write(1), write(6, 10)]);
 /** Broker `nodeId` gets a record every two seconds, and confirms it with its next Fetch after `delay` seconds. */
-const confirming = (nodeId: number, delay: number, { committed = 0, rounds = 10 } = {}) =>
+const confirming = (nodeId: number, delay: number, { committed = 0, rounds = 10, slowFrom = 0 } = {}) =>
   connectionFrom(
     `broker-${nodeId}-fetcher-0`,
-    range(rounds).map((offset) =>
-      fetch(
-        2 * offset + delay,
+    range(rounds).map((offset) => {
+      const after = offset < slowFrom ? 0.005 : delay;
+      return fetch(
+        2 * offset + after,
         { 'orders-0': { fetchOffset: offset } },
         { 'orders-0': { highWatermark: offset + committed, records: [batch(1, { offset })] } },
-        { takes: 2 - delay, fields: { replicaId: nodeId, maxWaitMs: 2000 } },
-      ),
-    ),
+        { takes: 2 - after, fields: { replicaId: nodeId, maxWaitMs: 2000 } },
+      );
+    }),
     { client: `10.0.0.${nodeId}:50000`, closedBy: null },
   );
 const writing = (takes: number) =>
@@ -151,6 +152,13 @@ export const brokerScenes: readonly Scene[] = [
     trigger: [monitor, confirming(2, 0.005), confirming(3, 0.15), writing(0.2)],
     script: /^notice: Writes with acks=all waited for broker 3/,
     nearMiss: [monitor, confirming(2, 0.005), confirming(3, 0.15, { rounds: 6 }), writing(0.2)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'after a longer normal time has no round trip and no cause, unlike two that became slow together',
+    trigger: [monitor, confirming(2, 0.005, { rounds: 28 }), confirming(3, 0.4, { rounds: 28, slowFrom: 18 }), writing(0.5)],
+    script: /confirmed records 400 ms after broker 1 sent them \(median\)\. Broker 2 took 5 ms\. (?!.*Probably)/,
+    nearMiss: [monitor, ...[2, 3].map((nodeId) => confirming(nodeId, 0.4, { rounds: 28, slowFrom: 18 })), writing(0.5)],
   },
   {
     code: 'follower-slow',

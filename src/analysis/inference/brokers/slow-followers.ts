@@ -30,6 +30,8 @@ export interface SlowFollower extends FollowerPace, Span {
   readonly leader: Broker;
   readonly link: ReplicationLink;
   readonly count: number;
+  /** The follower was slow for all the time in which it was seen to confirm records. */
+  readonly isThroughout: boolean;
   /** The leader's other followers in the same period, the fastest first. */
   readonly others: readonly FollowerPace[];
 }
@@ -50,7 +52,10 @@ export const slowFollowers = derived((cluster): SlowFollower[] => {
     const leader = brokerAt(cluster, server);
     // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
     const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(cluster, leader);
-    return own.delayMillis >= TIMES_SLOWER * usualMillis ? { ...own, leader, link, first, last, count: slowCount, others } : [];
+    const isThroughout = link.current?.first === first && elapsed(link.origin.last, first) < EARLY_MILLIS;
+    return own.delayMillis >= TIMES_SLOWER * usualMillis
+      ? { ...own, leader, link, first, last, count: slowCount, isThroughout, others }
+      : [];
   });
 });
 

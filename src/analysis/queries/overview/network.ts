@@ -2,7 +2,6 @@ import { grouped, maxOf, sumOf } from '../../../base/collections.ts';
 import { durationText, many } from '../../../base/text/quantities.ts';
 import type { Chart, Lane } from '../../../contract/overview.ts';
 import { faultNames } from '../../../contract/path-row.ts';
-import { elapsed } from '../../../origin/instants.ts';
 import type { Subject } from '../../findings/rule.ts';
 import { serverSilences } from '../../inference/brokers/silent-servers.ts';
 import { hasSlowNetwork, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
@@ -34,9 +33,10 @@ export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subj
   const silences = serverSilences(context.cluster)
     .flat()
     .map((stall) => ({ ...stall, path: paths(context.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
+  // A path's round trip is its shortest, so a long one held for the whole capture.
   const followers = slowFollowers(context.cluster)
     .filter(hasSlowNetwork)
-    .map((each) => ({ ...each, millis: elapsed(each.first, each.last), text: followerText(each), isHarmful: harmful.has(each.broker) }));
+    .map((each) => ({ path: each.path, first: null, millis: end - start, text: followerText(each), isHarmful: harmful.has(each.broker) }));
   const layers = [...faults, ...silences, ...followers].flatMap(({ path, first, millis, text, isHarmful }) => {
     const from = millisOf(first) ?? start;
     const to = from + Math.max(millis || 0, MIN_BAND_SHARE * (end - start));

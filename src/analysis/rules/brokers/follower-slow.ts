@@ -1,5 +1,5 @@
 import { indexed, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
+import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
@@ -48,6 +48,12 @@ function slowFollower(cluster: Cluster, periods: NonEmpty<SlowFollower>, flows: 
       .reduce((one, other) => one.joined(other))
       .percentiles()?.p50 ?? 0;
   const isNetwork = hasSlowNetwork(longest);
+  // Only the shortest round trip of a path is known. It says nothing about a slow period that followed a normal one.
+  const showsRoundTrip = typeof path?.rttMillis === 'number' && (isNetwork || longest.isThroughout);
+  const roundTrip = (pace: FollowerPace) =>
+    showsRoundTrip && typeof pace.path?.rttMillis === 'number'
+      ? message`, with a TCP round trip of ${say.duration(pace.path.rttMillis)}`
+      : [];
   return {
     title: message`writes with acks=all waited for ${say.broker(broker)}, a slow follower in the ISR`,
     text: [
@@ -62,9 +68,10 @@ function slowFollower(cluster: Cluster, periods: NonEmpty<SlowFollower>, flows: 
     ],
     probableCause: isNetwork
       ? message`the network of ${say.broker(broker)} is slow`
-      : typeof path?.rttMillis === 'number' && message`${say.broker(broker)} is short of CPU or bandwidth, or its disks are slow`,
+      : showsRoundTrip && message`${say.broker(broker)} is short of CPU or bandwidth, or its disks are slow`,
     about: {
       brokers: [broker],
+      resources: others.slice(0, 1).map((compared) => ({ typeName: 'BROKER', name: `${compared.broker.nodeId}` })),
       servers: unique(periods, (period) => period.link.origin.server),
       clients,
       topics: unique(flows, ({ topic }) => topic),
@@ -76,10 +83,6 @@ function slowFollower(cluster: Cluster, periods: NonEmpty<SlowFollower>, flows: 
     harm: delayMillis >= HARMFUL_MILLIS ? { kind: 'blocked', clients: clients.length, millis: delayMillis } : null,
     subjects: [broker, origin.client, ...clients],
   };
-}
-
-function roundTrip({ path }: FollowerPace): Message {
-  return typeof path?.rttMillis === 'number' ? message`, with a TCP round trip of ${say.duration(path.rttMillis)}` : [];
 }
 
 const followedFlows = derived((cluster) =>
