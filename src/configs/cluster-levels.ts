@@ -44,6 +44,8 @@ export class ClusterLevels {
   readonly #perBrokerKeys = new Set<string>();
   /** The results of {@link mayHaveChanged}, by resource type and key. */
   readonly #changing = new Map<number, Map<string, boolean>>();
+  /** The results of {@link byBroker} for the keys of topics whose levels never change. A capture may create thousands of topics. */
+  readonly #constantDefaults = new Map<string, ReadonlyMap<string, ConfigValue>>();
   readonly #brokerNames: readonly string[];
 
   constructor(resources: readonly ConfigResource[], servers: ConfigServers) {
@@ -153,7 +155,8 @@ export class ClusterLevels {
    */
   defaultOfBrokers(topic: Resource, key: string, server: Server, isPast: Moment): ConfigValue | null {
     if (fallbackKeys(topic.type, key).length === 0) return null;
-    const values = this.byBroker(topic, key, isPast);
+    const find = () => this.byBroker(topic, key, isPast);
+    const values = this.mayHaveChanged(topic, key) ? find() : interned(this.#constantDefaults, key, find);
     const [some = null] = values.values();
     return values.get(this.brokerOf(topic, { server })) ?? some;
   }
