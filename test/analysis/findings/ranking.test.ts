@@ -70,7 +70,7 @@ test('beside a problem, notices are cut to their titles before its symptoms are'
   );
   const text = await screen([monitor, ...producers, ...changes], 'summary');
   t.regex(text, /Records of cart-\*/);
-  t.regex(text, /• {2}Config segment\.jitter\.ms .* \(\d\d:\d\d:\d\d\)\n\n +All findings/);
+  t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n\n +All findings/);
 });
 
 test('the title of a stall names the one member that owns all its partitions', async (t) => {
