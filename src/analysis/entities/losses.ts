@@ -62,7 +62,7 @@ function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
     if (verdict === undefined || verdict.topic === 'new' || isAbandoned(range) || retries.some((each) => isCopy(each, range))) return [];
     const { proof, offset: truncatedAt } = verdict;
     const { origin, acks } = range;
-    const firstOffset = Math.max(range.from, truncatedAt);
+    const firstOffset = firstCutOffset(range, truncatedAt);
     const records = range.records - (firstOffset - range.from);
     if (records <= 0) return [];
     const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayBeMissed(range) && lacksBytes(cluster) ? 'retry' : null;
@@ -80,6 +80,11 @@ function topicAfter(cluster: Cluster, truncated: TruncatedLeadership, truncation
 /** What a broker acknowledged after the truncation, and beyond its successor's records, may be of a later epoch that it led again. */
 function isCutOff({ from, to, origin }: OffsetRange, { offset, proof, successor }: Truncation): boolean {
   return to > offset && (successor === null || from < successor.to || !isAfter(origin.first, proof.last));
+}
+
+/** A log keeps only whole batches (`LogSegment.truncateTo`). */
+function firstCutOffset({ from, checksum }: OffsetRange, truncatedAt: number): number {
+  return checksum === null ? Math.max(from, truncatedAt) : from;
 }
 
 /** Whether the producer closed the connection before the response, which therefore acknowledged nothing. */
@@ -164,7 +169,7 @@ const truncatedRanges = derived((cluster) =>
     truncatedLeaderships(cluster).flatMap(({ partition, leadership, truncations }) =>
       leadership.ranges.flatMap((range) => {
         const truncation = truncations.find((each) => isCutOff(range, each));
-        return truncation === undefined ? [] : { ...range, partition, from: Math.max(range.from, truncation.offset) };
+        return truncation === undefined ? [] : { ...range, partition, from: firstCutOffset(range, truncation.offset) };
       }),
     ),
     ({ origin }) => origin.endpoint,

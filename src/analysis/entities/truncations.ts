@@ -78,7 +78,7 @@ export function isLater(one: Leadership, other: Leadership): boolean {
 
 /** If one batch without idempotence went back, so did the lower ones, although they may be retries of older records. */
 function appendedBelow(leadership: Leadership, successor: Leadership): Evidence | undefined {
-  if (!follows(successor.first, leadership.last)) return undefined;
+  if (!follows(successor.first, leadership.highest)) return undefined;
   const ranges = successor.ranges.toSorted((one, other) => one.from - other.from);
   const back = ranges.find((range) => goesBack(range, leadership));
   const lowest = back && ranges.find((range) => range === back || range.producerId < 0);

@@ -71,9 +71,10 @@ export class Leadership {
   ranges: OffsetRange[];
   batchCount = 1;
   readonly isFetched: boolean;
-  /** The first exchange, and the one whose request was sent last. */
+  /** The first exchange, the one whose request was sent last, and the one with the highest offset. */
   readonly first: Origin;
   last: Origin;
+  highest: Origin;
   from: number;
   to: number;
   /** Of all its records, by the producers' clocks; NaN if one has none. */
@@ -96,6 +97,7 @@ export class Leadership {
     this.isFetched = range.connection === null;
     this.first = range.origin;
     this.last = range.origin;
+    this.highest = range.origin;
     this.from = range.from;
     this.to = range.to;
     this.minTimestamp = range.minTimestamp;
@@ -110,7 +112,10 @@ export class Leadership {
     ranges.push(range);
     this.batchCount++;
     if (range.from < this.from) this.from = range.from;
-    if (range.to > this.to) this.to = range.to;
+    if (range.to > this.to) {
+      this.to = range.to;
+      this.highest = range.origin;
+    }
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
     if (!isAfter(this.last.first, range.origin.first)) this.last = range.origin;
@@ -228,8 +233,8 @@ export function isInConflict(acknowledged: OffsetRange, other: OffsetRange): boo
  * file may be merged from captures with different clocks. An idempotent batch may be a retry, unless its producer has written an older one
  * at a higher offset.
  */
-export function goesBack(range: OffsetRange, { to, last, ranges }: Leadership): boolean {
-  if (range.connection === null || range.from >= to || !follows(range.origin, last)) return false;
+export function goesBack(range: OffsetRange, { to, highest, ranges }: Leadership): boolean {
+  if (range.connection === null || range.from >= to || !follows(range.origin, highest)) return false;
   if (range.producerId < 0) return !(range.maxTimestamp < (ranges.at(-1) as OffsetRange).minTimestamp);
   const own = ranges.findLast(({ producerId }) => producerId === range.producerId);
   return own !== undefined && range.from < own.to && range.minTimestamp > own.maxTimestamp;

@@ -58,6 +58,7 @@ async function lostIn(connections: readonly ScriptedConnection[], filter: Filter
 const cases: Record<string, [lost: number, ...ScriptedConnection[]]> = {
   'the new leader continues the log': [0, ...failover, at(2, write(6, 106))],
   'the new leader reuses offsets': [4, ...failover, at(2, write(6, 102))],
+  'the new leader reuses an offset within a batch': [4, ...failover, at(2, write(6, 103))],
   'the new leader appends below the offsets': [6, ...failover, at(2, write(6, 90))],
   'only an error shows the leader change': [4, at(1, ...writes, refused(4)), at(2, write(6, 102))],
   'the brokers are advertised by host name': [4, at(1, ...writes), byHostName, at(2, write(6, 102))],
@@ -177,6 +178,11 @@ test('each leader change that loses records has its own finding', async (t) => {
     findings.map(({ text }) => text.match(/offsets \d+ to \d+/)?.[0]),
     ['offsets 104 to 105', 'offsets 108 to 109'],
   );
+});
+
+test('offsets do not go back if a request that was sent earlier is appended later', async (t) => {
+  const capture = captureOf(at(1, write(1, 104, { ...ALL, takes: 3 })), at(1, write(2, 100), write(3, 102, { takes: 2 })));
+  t.deepEqual(await findingsWith(capture, 'records-lost', 'offsets-went-back'), []);
 });
 
 const retries: Record<string, [titles: string[], acks: number, retryOffset: number]> = {
