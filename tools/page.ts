@@ -11,11 +11,11 @@ import { withoutManual } from './without-manual.ts';
 // Builds dist/page.html, the single file without data that `kafka-dissect report` fills. The page's worker runs the same stages as the
 // command. It uses pako for gzip, because `DecompressionStream` doesn't report where a gzip member ends.
 //
-// The Content Security Policy allows the page's one script and one style by their hashes and forbids everything else, so text from a
+// The Content Security Policy allows the page's two scripts and its style by their hashes and forbids everything else, so text from a
 // capture can't run as code, and no data leaves the page.
 //
-// To keep the file below 600 KB, the worker is stored as zstd in base85, without the texts that only `explain` prints
-// (tools/without-manual.ts).
+// To keep the file below 600 KB, the views and the worker are stored as zstd in base85, without the texts that only `explain`
+// prints (tools/without-manual.ts).
 
 /** The licence files of the bundled packages, which every copy of the page must include. */
 const BUNDLED = ['preact/LICENSE', 'preact-render-to-string/LICENSE', 'pako/LICENSE', 'fzstd/LICENSE', 'xxhash-wasm/LICENSE.md'];
@@ -71,29 +71,33 @@ const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readon
 const style = textOf('src/page/page.css')
   .replaceAll(/\/\*.*?\*\//gs, '')
   .replaceAll(/\s*([{};])\s*|(:) /g, '$1$2');
-const script = await bundled('src/page/main.tsx', 'esm');
+const script = await bundled('src/page/start.ts', 'esm');
+const views = await bundled('src/page/main.tsx', 'esm');
 const worker = await bundled('src/page/worker.ts', 'iife');
 if (/<\/script|<!--/i.test(script)) throw new Error('the script would end its own element');
 const policy = [
   "default-src 'none'",
-  `script-src ${hash(script)} 'wasm-unsafe-eval'`,
+  `script-src ${hash(script)} ${hash(views)} 'wasm-unsafe-eval'`,
   `style-src ${hash(style)}`,
   'worker-src blob:',
   "base-uri 'none'",
   "form-action 'none'",
   "require-trusted-types-for 'script'",
-  'trusted-types worker',
+  'trusted-types views worker',
 ].join('; ');
+const zstd = await Zstd.load();
+// zstd is a seventh smaller here than gzip, whose window is only 32 KiB.
+const stored = (code: string) => toBase85(zstd.compress(Buffer.from(code), ZSTD_LEVEL));
 const parts: Readonly<Record<string, string>> = {
   '/* style */': style,
   '/* script */': script,
   LICENSES: licenses(),
   POLICY: policy,
   VERSION: version,
-  // zstd is a seventh smaller here than gzip, whose window is only 32 KiB.
-  WORKER: toBase85((await Zstd.load()).compress(Buffer.from(worker), ZSTD_LEVEL)),
+  VIEWS: stored(views),
+  WORKER: stored(worker),
 };
-const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|WORKER)\b/g;
+const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|VIEWS|WORKER)\b/g;
 writeFileSync(
   'dist/page.html',
   readFileSync('src/page/page.html', 'utf8').replaceAll(places, (place) => parts[place] as string),

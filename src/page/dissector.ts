@@ -1,5 +1,4 @@
-import { decompress } from 'fzstd';
-import { fromBase85 } from '../base/text/base85.ts';
+import { storedScript, textIn } from './stored-script.ts';
 import type { Reply, WorkerRequest, WorkerResults } from './worker-messages.ts';
 
 /**
@@ -29,10 +28,9 @@ export class Dissector {
 
   /** Starts a classic worker from a blob: a page opened from a file can't load a worker by URL, nor start a module worker. */
   #start(): Worker {
-    const script = decompress(fromBase85(textIn('worker'))) as Uint8Array<ArrayBuffer>;
-    const url = URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
-    const policy = window.trustedTypes?.createPolicy('worker', { createScriptURL: (own) => own });
-    const worker = new Worker((policy?.createScriptURL(url) ?? url) as string);
+    const url = URL.createObjectURL(new Blob([storedScript('worker')], { type: 'text/javascript' }));
+    const policy = window.trustedTypes?.createPolicy('worker', { createScriptURL: (own: string) => own });
+    const worker = new Worker(policy?.createScriptURL(url) ?? url);
     worker.addEventListener('message', ({ data }: MessageEvent<Reply>) => this.#onReply(data));
     worker.addEventListener('error', ({ message }) => this.#fail(message));
     return worker;
@@ -55,21 +53,8 @@ export class Dissector {
   }
 }
 
-function textIn(id: string): string {
-  return (document.getElementById(id)?.textContent ?? '').trim();
-}
-
 /** Unpacks an element's content, which is gzip in base64. Base64 has no character that could end the element. */
 export async function unpacked(id: string): Promise<ArrayBuffer> {
   const bytes = Uint8Array.from(atob(textIn(id)), (sign) => sign.charCodeAt(0));
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).arrayBuffer();
-}
-
-declare global {
-  interface Window {
-    /** https://www.w3.org/TR/trusted-types/; TypeScript's DOM library doesn't declare it yet. */
-    readonly trustedTypes?: {
-      createPolicy(name: string, rules: { createScriptURL(url: string): string }): { createScriptURL(url: string): unknown };
-    };
-  }
 }
