@@ -151,7 +151,11 @@ export class Losses extends PerClusterStore {
     const known = current.rangeAt(range);
     // Some servers that only imitate a broker give every batch the same offset.
     if (current.batchCount === 1 && current.from === range.from) return;
-    if ((known !== undefined && isInConflict(known, range)) || goesBack(range, current)) this.#begin(history, range, event, current);
+    // A broker answers a repeated sequence number with the offset of the first batch, whatever the records are (`ProducerStateEntry`).
+    const isRepeated =
+      range.producerId >= 0 && known?.producerId === range.producerId && known.from === range.from && known.to === range.to;
+    const isShorter = !isRepeated && ((known !== undefined && isInConflict(known, range)) || goesBack(range, current));
+    if (isShorter) this.#begin(history, range, event, current);
     else if (known === undefined) this.#add(current, range);
     // The producer may have missed the first response, but not this one.
     else if (known.checksum === range.checksum) Object.assign(known, { origin: range.origin, connection: range.connection });

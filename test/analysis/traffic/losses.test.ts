@@ -185,6 +185,11 @@ test('offsets do not go back if a request that was sent earlier is appended late
   t.deepEqual(await findingsWith(capture, 'records-lost', 'offsets-went-back'), []);
 });
 
+test('offsets do not go back if a producer repeats a sequence number for other records', async (t) => {
+  const script = [100, 102, 102].map((offset, n) => write(n + 1, offset, ALL, idempotent(n + 1, 7)));
+  t.deepEqual(await findingsWith(captureOf(at(1, ...script)), 'records-lost', 'offsets-went-back'), []);
+});
+
 const retries: Record<string, [titles: string[], acks: number, retryOffset: number]> = {
   'acks=all': [['Topic "orders" received 2 duplicate records'], -1, 108],
   'acks=1': [['Topic "orders" may have received 2 duplicate records'], 1, 108],
