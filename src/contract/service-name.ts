@@ -2,7 +2,7 @@
 // differs between the instances, and names them together. That is for presentation only: rows keep exact ids, and no rule depends on it
 // for more than its wording. analysis/findings/services.ts adds what only the whole capture shows.
 
-import { countWhile, indexed, type NonEmpty, unique } from '../base/collections.ts';
+import { countWhile, indexed, interned, type NonEmpty, unique } from '../base/collections.ts';
 import { globRegex } from '../base/text/glob.ts';
 import { many } from '../base/text/quantities.ts';
 import { clientIdentity } from './client-identity.ts';
@@ -33,6 +33,8 @@ const VARIABLE_PART = new RegExp(`(?<=.[-_.:@])(?:(${Object.values(VARIABLE_PART
 
 /** Far longer than any name of a pod. It bounds the work for each id. */
 const MAX_ID_LENGTH = 512;
+/** A pattern is compared with at most this many ids that begin like it, since thousands of services may share a prefix. */
+const MAX_COMPARED_IDS = 1000;
 /** The ids that brokers and controllers use. Their numbers are node ids, and each node matters by itself. */
 const NODE_ID = /^(broker-\d+-|raft-client-\d|ReplicaFetcherThread-|(broker|controller)-\d+$)/;
 /** What `--client-id` would read as a wildcard, a list, a regular expression or an option, or would trim. */
@@ -91,6 +93,8 @@ const MASKS: readonly ((part: string) => string)[] = [
 /** The client ids among which a service's pattern should select only that service. */
 export class KnownIds {
   readonly #sorted: readonly string[];
+  /** The results of `#selectsOther`, by glob and service. A service is named once for each of its topics. */
+  readonly #results = new Map<string, boolean>();
 
   constructor(clients: Iterable<Pick<ClientOnHost, 'id'>>) {
     this.#sorted = [...new Set(Array.from(clients, ({ id }) => id ?? ''))].sort();
@@ -108,12 +112,12 @@ export class KnownIds {
   }
 
   #selectsOther(glob: string, key: string): boolean {
-    const [prefix, regex] = [glob.replace(/[*?].*/s, ''), globRegex(glob)];
-    for (let at = countWhile(this.#sorted, (id) => id < prefix); this.#sorted[at]?.startsWith(prefix); at++) {
-      const id = this.#sorted[at] as string;
-      if (regex.test(id) && serviceKey(id) !== key) return true;
-    }
-    return false;
+    return interned(this.#results, JSON.stringify([glob, key]), () => {
+      const [prefix, regex] = [glob.replace(/[*?].*/s, ''), globRegex(glob)];
+      const start = countWhile(this.#sorted, (id) => id < prefix);
+      const end = countWhile(this.#sorted, (id) => id < prefix || id.startsWith(prefix));
+      return this.#sorted.slice(start, Math.min(end, start + MAX_COMPARED_IDS)).some((id) => regex.test(id) && serviceKey(id) !== key);
+    });
   }
 }
 

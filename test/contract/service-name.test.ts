@@ -1,3 +1,4 @@
+import { mock } from 'node:test';
 import test from 'ava';
 import type { NonEmpty } from '../../src/base/collections.ts';
 import { messageText, type TypedValue } from '../../src/contract/message.ts';
@@ -89,4 +90,20 @@ test('an id is generic if it says nothing about the application', (t) => {
 test('--redact replaces the pattern of a service', (t) => {
   const clients = onOwnHosts(['cart-st2wdfsjm-6r9qg', 'cart-st2wdfsjm-bbk97']);
   t.regex(redactedText(serviceName(clients, new KnownIds(clients)), new Pseudonyms('key')), /^client-[\da-f]{12} \(2 pods\)$/);
+});
+
+test('a service whose ids have many variable parts is named beside an id that nearly matches its pattern', (t) => {
+  const ids = ['1766998800', '1766998933'].map((time) => `${`a-${time}-`.repeat(30)}end`);
+  const [{ value }] = serviceId(onOwnHosts(ids), new KnownIds(onOwnHosts([...ids, 'a-'.repeat(200)]))) as [TypedValue];
+  t.is(value, `${'a-*-'.repeat(30)}end`);
+});
+
+test.serial('the pattern of a service is compared with a limited number of ids, and only once', (t) => {
+  const services = Array.from({ length: 5000 }, (_, at) => ['1766998800', '1766998933'].map((time) => `app-${time}-job${at}`));
+  const known = new KnownIds(onOwnHosts(services.flat()));
+  const matches = mock.method(RegExp.prototype, 'test');
+  const patterns = [1, 2, 3].map(() => known.patternFor(services[0] as NonEmpty<string>));
+  matches.mock.restore();
+  t.deepEqual(new Set(patterns), new Set(['app-*-job0']));
+  t.true(matches.mock.callCount() < 2000, `${matches.mock.callCount()} comparisons`);
 });

@@ -1,8 +1,11 @@
 /** A regular expression for a glob, in which `*` is any characters and `?` is one. It must match the whole text. */
 export function globRegex(glob: string): RegExp {
-  const source = glob
+  const [start, ...parts] = glob
     .replaceAll(/[\\^$.|+()[\]{}]/g, '\\$&')
-    .replaceAll(/\*+/g, '.*')
-    .replaceAll('?', '.');
-  return new RegExp(`^${source}$`, 'su');
+    .replaceAll('?', '.')
+    .split(/\*+/);
+  const end = parts.length === 0 ? '' : `.*${parts.pop()}`;
+  // The first occurrence of each part is always right. A lookahead doesn't backtrack to try the others, which takes exponential time.
+  const middle = parts.map((part, index) => `(?=(.*?${part}))\\${index + 1}`);
+  return new RegExp(`^${start}${middle.join('')}${end}$`, 'su');
 }
