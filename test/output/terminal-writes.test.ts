@@ -26,6 +26,18 @@ function create(configs: Readonly<Record<string, string>>): ScriptedExchange {
   };
 }
 
+/** One request that names the same topic once for each of these results. */
+function writeRepeatedly(errorCodes: readonly number[]): ScriptedExchange {
+  const topic = { resourceType: 2, resourceName: 'orders' };
+  return write('1', 'topic:orders', {
+    request: {
+      resources: errorCodes.map(() => ({ ...topic, configs: [{ name: 'x', configOperation: SET, value: '1' }] })),
+      validateOnly: false,
+    },
+    response: { throttleTimeMs: 0, responses: errorCodes.map((errorCode) => ({ errorCode, errorMessage: null, ...topic })) },
+  });
+}
+
 const edits = [
   ['retention.ms', SET, '3600000'],
   ['y', DELETE, null],
@@ -48,6 +60,7 @@ const cases: readonly (readonly [title: string, script: ScriptedExchange[], expe
     [secret('hunter2'), secret('hunter3')],
     [line(0, SECRET), line(1, SECRET)],
   ],
+  ['one error among the results for a resource refuses all its writes', [writeRepeatedly([...Array(30_000).fill(0), 42])], []],
   ['--show-secrets prints it', [secret('hunter2')], [line(0, 'altered broker 1: ssl.key.password=hunter2')], ['--show-secrets']],
   [
     'a topic that is created again is no repeat',

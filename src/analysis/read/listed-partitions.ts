@@ -37,7 +37,7 @@ export function provenState(
   if (leader === null) return null;
   // A broker that is down leaves the ISR of each partition that has a leader.
   const offlineReplicas =
-    leader >= 0 && listed.offlineReplicas?.length ? listed.offlineReplicas.filter((id) => !isrNodes.includes(id)) : listed.offlineReplicas;
+    leader >= 0 && listed.offlineReplicas?.length ? without(listed.offlineReplicas, isrNodes) : listed.offlineReplicas;
   const state = {
     leader,
     leaderEpoch,
@@ -58,9 +58,9 @@ function actualLeader(listed: ListedPartition, listing: Listing, known: Partitio
   if (!isNamedError && listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION) return -1;
   // A partition gets a new epoch when it loses its leader.
   if (known !== undefined && leaderEpoch >= 0 && leaderEpoch === known.leaderEpoch) return known.leader;
-  const mayLackListener = (id: number) => (listing.withListener ? !listing.withListener.has(id) : offlineReplicas?.includes(id) === true);
-  const candidates =
-    isNamedError && offlineReplicas ? isrNodes.filter((id) => offlineReplicas.includes(id)) : isrNodes.filter(mayLackListener);
+  const offline = new Set(offlineReplicas);
+  const mayLackListener = (id: number) => (listing.withListener ? !listing.withListener.has(id) : offline.has(id));
+  const candidates = isNamedError && offlineReplicas ? isrNodes.filter((id) => offline.has(id)) : isrNodes.filter(mayLackListener);
   // If the leader had failed, the controller would have elected one of the other in-sync replicas.
   const hasLeader = isNamedError || (candidates.length > 0 && candidates.length < isrNodes.length);
   if (hasLeader) return candidates.length === 1 ? (candidates[0] as number) : null;
@@ -70,10 +70,15 @@ function actualLeader(listed: ListedPartition, listing: Listing, known: Partitio
 /** An omitted replica has left the ISR if it is down, unless it was the last member. */
 function withOmittedReplicas(state: PartitionState, { withListener }: Listing, known: PartitionState | undefined): PartitionState {
   if (known === undefined) return { ...state, replicas: [] };
-  const isStillInSync = (id: number) => !state.isr.includes(id) && (state.isr.length === 0 || withListener?.has(id) === false);
+  const isStillInSync = (id: number) => state.isr.length === 0 || withListener?.has(id) === false;
   return {
     ...state,
-    isr: [...state.isr, ...known.isr.filter(isStillInSync)],
-    replicas: state.replicas.every((id) => known.replicas.includes(id)) ? known.replicas : [],
+    isr: [...state.isr, ...without(known.isr, state.isr).filter(isStillInSync)],
+    replicas: without(state.replicas, known.replicas).length === 0 ? known.replicas : [],
   };
+}
+
+function without(nodeIds: readonly number[], others: readonly number[]): number[] {
+  const excluded = new Set(others);
+  return nodeIds.filter((id) => !excluded.has(id));
 }

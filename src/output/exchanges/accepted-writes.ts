@@ -1,4 +1,3 @@
-import { indexed } from '../../base/collections.ts';
 import { crc32c } from '../../base/wire/crc32c.ts';
 import type { ShownValue } from '../../configs/recent/shown-config.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -26,16 +25,16 @@ export interface AcceptedWrite extends Resource {
 }
 
 /**
- * The writes of a request that the response confirms, and that match the filter. A request that only validates has none, and so has a new
- * topic without configs. `hasUnconfirmed` says that another write was refused, or that its values or its result were not captured.
+ * The writes of a request that the response confirms, and that match the filter. Validations and new topics without configs are not
+ * writes. `hasUnconfirmed` says that another write was refused, or that its values or its result were not captured.
  */
 export function acceptedWrites(decoded: DecodedExchange, showSecrets: boolean): { writes: AcceptedWrite[]; hasUnconfirmed: boolean } {
   const { exchange, request, response, leftOut, otherResources } = decoded;
   const isCreation = exchange.apiKey === CREATE_TOPICS;
-  // `validateOnly` is the last field, so a request that is cut short may have it.
+  // `validateOnly` is the last field, so a request that is cut short may be only a validation.
   if (request === null || request.error !== null) return { writes: [], hasUnconfirmed: true };
   if (numberIn(request, bodyEntry(request), 'validateOnly')) return { writes: [], hasUnconfirmed: false };
-  const results = indexed(response === null ? [] : resourceEntries(response), titleOf);
+  const confirmed = response === null ? new Set() : confirmedTitles(response);
   const writes: AcceptedWrite[] = [];
   let hasUnconfirmed = false;
   for (const { index, type, name } of resourceEntries(request)) {
@@ -43,11 +42,18 @@ export function acceptedWrites(decoded: DecodedExchange, showSecrets: boolean): 
     if (otherResources?.request?.has(index) || (configs.length === 0 && (isCreation || leftOut !== null))) continue;
     const title = titleOf({ type, name });
     const edits = configs.map((config) => editAt(request, config.index, config.key, isSecretConfig(type, config.key) && !showSecrets));
-    if (response && results.get(title)?.every((result) => numberIn(response, result.index, 'errorCode') === 0))
-      writes.push({ type, name, title, edits });
+    if (confirmed.has(title)) writes.push({ type, name, title, edits });
     else hasUnconfirmed = true;
   }
   return { writes, hasUnconfirmed };
+}
+
+/** The resources that have a result, and no error in any of their results. A request may name a resource more than once. */
+function confirmedTitles(response: Decoded): Set<string> {
+  const results = [...resourceEntries(response)];
+  const titles = new Set(results.map(titleOf));
+  for (const result of results) if (numberIn(response, result.index, 'errorCode') !== 0) titles.delete(titleOf(result));
+  return titles;
 }
 
 function editAt(request: Decoded, config: number, key: string, isHidden: boolean): ShownEdit {

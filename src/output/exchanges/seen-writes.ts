@@ -1,3 +1,4 @@
+import { interned } from '../../base/collections.ts';
 import { sha256 } from '../../base/platform/digest.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
@@ -13,8 +14,12 @@ import type { AcceptedWrite } from './accepted-writes.ts';
 /** A broker gives up forwarding a request after 60 s (`retryTimeoutMs` of its channel to the controller, in `BrokerServer`). */
 const FORWARDING_NANOS = 60e9;
 
-/** The digests of the last writes to a resource's keys. The key null is a write that replaced all configs. */
-type LastWrites = Map<string | null, string>;
+interface LastWrites {
+  /** The digest of the last write to each key of a resource. The key null is a write that replaced all configs. */
+  readonly digests: Map<string | null, string>;
+  /** How many changes of the resource responses have shown. It is part of a digest, so that a write after a change counts as new. */
+  changes: number;
+}
 
 /** Remembers the writes that were printed, to recognise their copies and repeats. What it can't remember counts as new. */
 export class SeenWrites {
@@ -37,25 +42,24 @@ export class SeenWrites {
     const content = [apiKey, clientId && utf8Text(clientId), write.title, write.edits];
     if (this.#isCopy(digestOf([...content, decoded.exchange.correlationId]), decoded.exchange.request.first, isForwarded)) return 'copy';
     this.#hasBrokerWrite ||= write.type === BROKER;
-    const digest = digestOf([...content, hostOf(connection.proxiedFor ?? connection.client), decoded.cluster?.number ?? 0]);
     const isIncremental = apiKey === INCREMENTAL_ALTER_CONFIGS;
     const keys = isIncremental ? write.edits.map(({ key }) => key) : [null];
-    const last: LastWrites | undefined = this.#last.get(write.title) ?? (this.#limit.reserve(write.title) ? new Map() : undefined);
-    if (last === undefined) return 'new';
-    this.#last.set(write.title, last);
+    if (!this.#last.has(write.title) && !this.#limit.reserve(write.title)) return 'new';
+    const { digests, changes } = interned(this.#last, write.title, () => ({ digests: new Map(), changes: 0 }));
+    const digest = digestOf([...content, hostOf(connection.proxiedFor ?? connection.client), decoded.cluster?.number ?? 0, changes]);
     // A topic that is created again was deleted in between.
-    if (apiKey !== CREATE_TOPICS && keys.length > 0 && keys.every((key) => last.get(key) === digest)) return 'repeat';
-    const stored = keys.filter((key) => last.has(key) || this.#limit.reserve(key + digest));
-    if (isIncremental) last.delete(null);
-    else last.clear();
-    for (const key of stored) last.set(key, digest);
+    if (apiKey !== CREATE_TOPICS && keys.length > 0 && keys.every((key) => digests.get(key) === digest)) return 'repeat';
+    const stored = keys.filter((key) => digests.has(key) || this.#limit.reserve(key + digest));
+    if (isIncremental) digests.delete(null);
+    else digests.clear();
+    for (const key of stored) digests.set(key, digest);
     return 'new';
   }
 
-  /** A response shows a change, so the next write to its resource is no repeat. */
+  /** A response shows a change, so the next write to its resource is not a repeat. */
   changed({ resource }: ConfigDifference): void {
     const last = this.#last.get(resource);
-    for (const key of last?.keys() ?? []) last?.set(key, '');
+    if (last !== undefined) last.changes++;
   }
 
   /** Whether a write named the resource of a change, or a broker that the old or the new value is inherited from. */
