@@ -6,7 +6,6 @@ import {
   LOOK_BACK,
   type LogRecord,
   type LogRun,
-  MAX_LAG_MILLIS,
   type MetadataLog,
   type ResourceDescription,
 } from '../../configs/facts.ts';
@@ -22,6 +21,7 @@ import { BROKER } from '../../protocol/schema/enums.ts';
 import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { originText } from './clients.ts';
+import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
 /** Each store has its own limits, so that a UI which describes all topics can't displace a config change. */
 type Store = 'described resources' | 'alterations and metadata records';
@@ -123,11 +123,10 @@ export class Configs {
     if (resource === null) return;
     resource.openFrom = resource.descriptions.length;
     const list = write.apiKey === DELETE_TOPICS ? 'deletions' : 'writes';
-    const tests: CopyTest[] = [isForwardedCopy, this.#isTranslatedCopy, isSeenAgain, this.#isCopyOnOtherClock];
-    for (const isCopy of tests) {
+    for (const isCopy of COPY_TESTS) {
       for (const other of resource[list].slice(-LOOK_BACK)) {
-        if (mergeIfCopy(other, write, isCopy)) return;
-        if (!mergeIfCopy(write, other, isCopy)) continue;
+        if (mergeIfCopy(other, write, isCopy, this.#brokers)) return;
+        if (!mergeIfCopy(write, other, isCopy, this.#brokers)) continue;
         resource[list].splice(resource[list].lastIndexOf(other), 1);
         this.#writes.delete(other);
         this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
@@ -137,27 +136,6 @@ export class Configs {
     if (list === 'writes') this.#writes.add(write);
     resource[list] = appended(resource[list], write);
   }
-
-  /**
-   * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It is still the request's own if
-   * the request has no other, and the broker that received the request forwarded the same edits under the same client id.
-   */
-  readonly #isTranslatedCopy: CopyTest = (write, copy) =>
-    isEnvelopeDuring(write, copy) &&
-    write.forwardedIn === null &&
-    write.client.id === copy.client.id &&
-    copy.forwarder === this.#brokers.nodeAt(write.server)?.toString() &&
-    this.#brokers.mayBeOneCluster(write.server, copy.server) &&
-    hasSameEdits(write, copy);
-
-  /** An Envelope from another capture point need not lie between its request and the response. */
-  readonly #isCopyOnOtherClock: CopyTest = (write, copy) =>
-    isEnvelope(copy) &&
-    write.forwardedIn?.capture !== copy.first.capture &&
-    write.client === copy.client &&
-    copy.forwarder === (write.forwarder ?? this.#brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
-    this.#brokers.mayBeOneCluster(write.server, copy.server) &&
-    isEqualAndNear(write, copy);
 
   /** Notes the offsets in a response from the metadata log, before its records are passed to {@link logged}. */
   fetchedLog({ firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>, clusterId: string | null, { last }: Origin): void {
@@ -287,45 +265,4 @@ function bytesOf({ edits: { length } }: ConfigWrite): number {
 function textOf(write: ConfigWrite): number {
   const own = originText(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
   return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), own);
-}
-
-function isEnvelope({ forwardedIn, first }: ConfigWrite): boolean {
-  return forwardedIn === first;
-}
-
-/** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */
-type CopyTest = (write: ConfigWrite, copy: ConfigWrite) => boolean;
-
-function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
-  if (!isEnvelope(copy) || isEnvelope(write)) return false;
-  return !isAfter(write.first, copy.first) && (write.errorCode === null || !isAfter(copy.first, write.last));
-}
-
-const isForwardedCopy: CopyTest = (write, copy) => write.client === copy.client && isEnvelopeDuring(write, copy);
-
-/** A connection that was captured at both ends appears twice, with the same addresses and ports. */
-const isSeenAgain: CopyTest = (write, copy) =>
-  (write.stream !== copy.stream || write.first.capture !== copy.first.capture) &&
-  !isEnvelope(write) &&
-  write.endpoint === copy.endpoint &&
-  write.server === copy.server &&
-  isEqualAndNear(write, copy);
-
-function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
-  return JSON.stringify(write.edits) === JSON.stringify(copy.edits);
-}
-
-function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
-  const hasSameOutcome =
-    write.validateOnly === copy.validateOnly && (write.errorCode ?? copy.errorCode) === (copy.errorCode ?? write.errorCode);
-  return hasSameOutcome && Math.abs(elapsed(write.first, copy.first)) <= MAX_LAG_MILLIS && hasSameEdits(write, copy);
-}
-
-function mergeIfCopy(write: ConfigWrite, copy: ConfigWrite, isCopy: CopyTest): boolean {
-  if (write.apiKey !== copy.apiKey || write.correlationId !== copy.correlationId || !isCopy(write, copy)) return false;
-  if (!isEnvelope(write)) write.forwardedIn = copy.forwardedIn ?? write.forwardedIn;
-  write.principal ??= copy.principal;
-  write.errorCode ??= copy.errorCode;
-  write.errorMessage ??= copy.errorMessage;
-  return true;
 }

@@ -1,0 +1,83 @@
+// A capture may have a config write more than once: a broker forwards it to the controller in an Envelope (KIP-590), and a connection may
+// be captured at both ends. This file recognises these copies.
+
+import { type ConfigWrite, MAX_LAG_MILLIS } from '../../configs/facts.ts';
+import { elapsed, isAfter } from '../../origin/instants.ts';
+import type { Brokers } from './brokers.ts';
+
+/** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */
+type CopyTest = (write: ConfigWrite, copy: ConfigWrite, brokers: Brokers) => boolean;
+
+/** The most certain first. */
+export const COPY_TESTS: readonly CopyTest[] = [isForwarded, isForwardedBehindNat, isCapturedTwice, isForwardedOnOtherClock];
+
+/** If `copy` passes the test, completes `write` from it and returns true. */
+export function mergeIfCopy(write: ConfigWrite, copy: ConfigWrite, isCopy: CopyTest, brokers: Brokers): boolean {
+  if (write.apiKey !== copy.apiKey || write.correlationId !== copy.correlationId || !isCopy(write, copy, brokers)) return false;
+  if (!isEnvelope(write)) write.forwardedIn = copy.forwardedIn ?? write.forwardedIn;
+  write.principal ??= copy.principal;
+  write.errorCode ??= copy.errorCode;
+  write.errorMessage ??= copy.errorMessage;
+  return true;
+}
+
+function isForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
+  return write.client === copy.client && isEnvelopeDuring(write, copy);
+}
+
+/**
+ * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It is still the request's own if
+ * the request has no other, and the broker that received the request forwarded the same edits under the same client id.
+ */
+function isForwardedBehindNat(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
+  return (
+    isEnvelopeDuring(write, copy) &&
+    write.forwardedIn === null &&
+    write.client.id === copy.client.id &&
+    copy.forwarder === brokers.nodeAt(write.server)?.toString() &&
+    brokers.mayBeOneCluster(write.server, copy.server) &&
+    hasSameEdits(write, copy)
+  );
+}
+
+/** A connection that was captured at both ends appears twice, with the same addresses and ports. */
+function isCapturedTwice(write: ConfigWrite, copy: ConfigWrite): boolean {
+  return (
+    (write.stream !== copy.stream || write.first.capture !== copy.first.capture) &&
+    !isEnvelope(write) &&
+    write.endpoint === copy.endpoint &&
+    write.server === copy.server &&
+    isEqualAndNear(write, copy)
+  );
+}
+
+/** An Envelope from another capture point need not lie between its request and the response. */
+function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
+  return (
+    isEnvelope(copy) &&
+    write.forwardedIn?.capture !== copy.first.capture &&
+    write.client === copy.client &&
+    copy.forwarder === (write.forwarder ?? brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
+    brokers.mayBeOneCluster(write.server, copy.server) &&
+    isEqualAndNear(write, copy)
+  );
+}
+
+function isEnvelope({ forwardedIn, first }: ConfigWrite): boolean {
+  return forwardedIn === first;
+}
+
+function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
+  if (!isEnvelope(copy) || isEnvelope(write)) return false;
+  return !isAfter(write.first, copy.first) && (write.errorCode === null || !isAfter(copy.first, write.last));
+}
+
+function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
+  return JSON.stringify(write.edits) === JSON.stringify(copy.edits);
+}
+
+function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
+  const hasSameOutcome =
+    write.validateOnly === copy.validateOnly && (write.errorCode ?? copy.errorCode) === (copy.errorCode ?? write.errorCode);
+  return hasSameOutcome && Math.abs(elapsed(write.first, copy.first)) <= MAX_LAG_MILLIS && hasSameEdits(write, copy);
+}
