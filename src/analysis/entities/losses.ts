@@ -8,11 +8,12 @@ import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../origin/timings.ts';
 import { MIN_TIMEOUT_MILLIS } from '../../protocol/decode/records/resends.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
-import { type Leadership, type OffsetRange, shareTimestamps } from '../model/leadership.ts';
+import type { Leadership } from '../model/leadership.ts';
+import { type OffsetRange, shareTimestamps } from '../model/offset-ranges.ts';
 import { ACKS_ALL } from '../model/traffic.ts';
 import type { Produced } from '../model/traffic-events.ts';
 import { type Broker, brokerAt } from './brokers.ts';
-import { operationsOf } from './operations.ts';
+import { operationsOnTopic } from './operations.ts';
 import { historiesOf } from './replicas.ts';
 import { type Partition, topicAt } from './topics.ts';
 import { isLater, type TruncatedLeadership, type Truncation, truncatedLeaderships } from './truncations.ts';
@@ -59,25 +60,29 @@ function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
   const acknowledgedBy = brokerAt(cluster, leadership.first.server);
   return leadership.ranges.flatMap((range): Loss | [] => {
     const verdict = verdicts.find((each) => isCutOff(range, each));
-    if (verdict === undefined || verdict.topic === 'new' || isAbandoned(range) || retries.some((each) => isCopy(each, range))) return [];
+    if (verdict === undefined || verdict.topic === 'new' || isAbandoned(range) || retries.some((each) => isRetry(each, range))) return [];
     const { proof, offset: truncatedAt } = verdict;
     const { origin, acks } = range;
     const firstOffset = firstCutOffset(range, truncatedAt);
     const records = range.records - (firstOffset - range.from);
     if (records <= 0) return [];
-    const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayBeMissed(range) && lacksBytes(cluster) ? 'retry' : null;
+    const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayHaveTimedOut(range) && lacksBytes(cluster) ? 'retry' : null;
     const brokers = { acknowledgedBy, missingAt: brokerAt(cluster, proof.server) };
     return { partition, leadership, origin, acks, records, firstOffset, lastOffset: range.to - 1, proof, truncatedAt, doubt, ...brokers };
   });
 }
 
+/** Whether the log that went on after a truncation is of the same topic, or of a new one with its name. */
 function topicAfter(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): 'same' | 'new' | 'unknown' {
   if (isSameTopic(cluster, truncated, truncation)) return 'same';
   // A server that only imitates a broker may give every batch the same offset.
   return truncated.leadership.batchCount === 1 || isNewTopic(cluster, truncated, truncation) ? 'new' : 'unknown';
 }
 
-/** What a broker acknowledged after the truncation, and beyond its successor's records, may be of a later epoch that it led again. */
+/**
+ * Whether a truncation removed some of a range. A range that was acknowledged after it, and beyond the successor's records, is left out:
+ * its broker may have become the leader again.
+ */
 function isCutOff({ from, to, origin }: OffsetRange, { offset, proof, successor }: Truncation): boolean {
   return to > offset && (successor === null || from < successor.to || !isAfter(origin.first, proof.last));
 }
@@ -93,18 +98,19 @@ function isAbandoned({ connection, origin }: OffsetRange): boolean {
 }
 
 /** Whether the producer may have timed out: the response was late, and the producer sent nothing more on that connection. */
-function mayBeMissed({ connection, origin }: OffsetRange): boolean {
+function mayHaveTimedOut({ connection, origin }: OffsetRange): boolean {
   return elapsed(origin.first, origin.last) >= MIN_TIMEOUT_MILLIS && !(connection && isAfter(connection.latestRequest, origin.last));
 }
 
-/** A producer retries on a new connection. librdkafka puts the records of a request that timed out into new batches. */
-function isCopy(copy: OffsetRange, range: OffsetRange): boolean {
+/** Whether `copy` may be a retry of `range`. A producer retries on a new connection, and after a timeout librdkafka builds new batches. */
+function isRetry(copy: OffsetRange, range: OffsetRange): boolean {
   if (!shareTimestamps(copy, range) || copy.isMarker || copy.connection === range.connection) return false;
-  if (copy.connection === null) return copy.checksum === range.checksum ? copy.checksum !== null : mayBeMissed(range);
+  if (copy.connection === null) return copy.checksum === range.checksum ? copy.checksum !== null : mayHaveTimedOut(range);
   if (copy.origin.client !== range.origin.client || !isAfter(copy.origin.first, range.origin.first)) return false;
-  return copy.checksum === null ? copy.origin.server !== range.origin.server : copy.checksum === range.checksum || mayBeMissed(range);
+  return copy.checksum === null ? copy.origin.server !== range.origin.server : copy.checksum === range.checksum || mayHaveTimedOut(range);
 }
 
+/** Whether the capture lacks bytes other than those before its start and after its end. */
 function lacksBytes({ capture }: Cluster): boolean {
   return Object.values(capture.record?.lost ?? {}).some(({ count, atEdges }) => count > (atEdges?.count ?? 0));
 }
@@ -122,7 +128,8 @@ function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncatio
   const broker = brokerAt(cluster, proof.server);
   if (broker === brokerAt(cluster, former.first.server)) return false;
   if (wasOutsideIsr(cluster, truncated.partition, broker, proof)) return true;
-  // Any leader change can lose what was written with acks=1, but only at the end of the log.
+  // Any leader change can lose what was written with acks=1, but only at the end of the log. Without a later epoch, the successor must
+  // have at least half of the log.
   const isReplicated = [former, truncated.leadership].some(({ ranges }) => ranges.some(({ acks, to }) => acks === ACKS_ALL && to > offset));
   return !isReplicated && (successor.epoch > Math.max(formerEpoch, 0) || 2 * offset >= former.to);
 }
@@ -136,17 +143,9 @@ function isNewTopic(
   const { topicId, first, end } = leadership;
   if (topicId === null ? end?.errorCode === UNKNOWN_TOPIC && !hasStopped(leadership, proof) : topicId !== topic.id) return true;
   if (successor?.epoch === 0 && brokerAt(cluster, proof.server) !== brokerAt(cluster, first.server)) return true;
-  return (deletions(cluster).get(topic) ?? []).some(
-    ({ origin }) => isAfter(origin.first, first.first) && isAfter(proof.last, origin.first),
-  );
+  const deletions = operationsOnTopic(cluster, topic, 'topic-deleted');
+  return deletions.some(({ origin }) => isAfter(origin.first, first.first) && isAfter(proof.last, origin.first));
 }
-
-const deletions = derived((cluster) =>
-  indexed(
-    operationsOf(cluster).flatMap((each) => (each.kind === 'topic-deleted' ? each : [])),
-    ({ topic }) => topic,
-  ),
-);
 
 /** Whether the broker closed a producer's connection between the last write and the proof, and not because it was idle. */
 function hasStopped({ ranges, last }: Leadership, proof: Origin): boolean {

@@ -1,5 +1,6 @@
+import { indexed } from '../../base/collections.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
-import type { Cluster } from '../model/cluster.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
 import type { Operation as StoredOperation } from '../model/operations.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type AnyResource, resourceAt } from './resources.ts';
@@ -29,4 +30,11 @@ export function operationsOf(cluster: Cluster): Operation[] {
     if (operation.kind === 'group-deleted') return { ...operation, group };
     return { ...operation, group, topics: operation.topics.map((topic) => topicAt(cluster, topic, server)) };
   });
+}
+
+const byTopic = derived((cluster) => indexed(operationsOf(cluster), (each) => ('topic' in each ? each.topic : null)));
+
+/** The operations of one kind on a topic, in order of time. */
+export function operationsOnTopic(cluster: Cluster, topic: Topic, kind: Operation['kind']): Operation[] {
+  return (byTopic(cluster).get(topic) ?? []).filter((each) => each.kind === kind);
 }

@@ -1,4 +1,4 @@
-// Finds the leaderships whose last offsets the log no longer has. Three things show that:
+// Finds the leaderships (model/leadership.ts) whose last offsets are no longer in the log. Three things show that:
 //
 // - A later leader said that the epoch ends below them.
 // - A later leadership has other records at one of their offsets.
@@ -9,8 +9,9 @@
 import { isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
-import { follows, goesBack, isInConflict, type Leadership, type LogHistory } from '../model/leadership.ts';
-import { mayBeSame, NEARBY_LEADERSHIPS } from '../model/losses.ts';
+import { goesBack, type Leadership, type LogHistory } from '../model/leadership.ts';
+import { mayBeSameTopic, NEARBY_LEADERSHIPS } from '../model/losses.ts';
+import { follows, isInConflict } from '../model/offset-ranges.ts';
 import { isAdvertised, isOneCluster, mayBeOneCluster } from './brokers.ts';
 import { type Partition, topicAt } from './topics.ts';
 
@@ -28,7 +29,7 @@ export interface Truncation {
 export interface TruncatedLeadership {
   readonly partition: Partition;
   readonly leadership: Leadership;
-  /** The reported end of its epoch, and then those of its successors in order. The first that cuts off a record is what removed it. */
+  /** First the reported end of its epoch, then the truncations by its successors in order. A record was removed by the first below it. */
   readonly truncations: readonly Truncation[];
   /** The leaderships in which a retry may have written its records again, itself included. */
   readonly nearby: readonly Leadership[];
@@ -43,10 +44,11 @@ function truncatedIn(cluster: Cluster, { topic, partition: index, leaderships }:
     if (leadership.isFetched) return [];
     const nearby = leaderships
       .slice(Math.max(0, at - NEARBY_LEADERSHIPS), at + NEARBY_LEADERSHIPS + 1)
-      .filter(({ topicId }) => mayBeSame(topicId, leadership.topicId));
+      .filter(({ topicId }) => mayBeSameTopic(topicId, leadership.topicId));
     const evidence = evidenceAgainst(leadership, nearby);
     return evidence.length === 0 ? [] : { leadership, nearby, evidence };
   });
+  // For each successor, the last leadership that it truncated.
   const formers = new Map(all.flatMap(({ leadership, evidence }) => evidence.map(({ successor }) => [successor, leadership] as const)));
   return all.map(({ leadership, nearby, evidence }) => {
     const partition = topicAt(cluster, topic, leadership.first.server).partition(index);
@@ -67,7 +69,10 @@ function evidenceAgainst(leadership: Leadership, nearby: readonly Leadership[]):
   ];
 }
 
-/** A broker that was frozen or cut off acknowledges with acks=1 until it learns of its successor, so the responses may be in any order. */
+/**
+ * Whether `one` came after `other`. Responses alone don't show that: a broker that was frozen or cut off goes on acknowledging with acks=1
+ * until it learns of its successor.
+ */
 export function isLater(one: Leadership, other: Leadership): boolean {
   // With another capture's clock, a whole leadership may seem to come later, and so get the wrong epoch.
   if (one.maxTimestamp < other.minTimestamp) return false;
@@ -76,7 +81,10 @@ export function isLater(one: Leadership, other: Leadership): boolean {
   return isAfter(one.first.first, other.first.first) && isAfter(one.last.first, other.last.first);
 }
 
-/** If one batch without idempotence went back, so did the lower ones, although they may be retries of older records. */
+/**
+ * The lowest offset at which the successor appended below the end of a leadership. Once one batch proves that the log was shorter, lower
+ * batches without idempotence count too, even if their timestamps are old.
+ */
 function appendedBelow(leadership: Leadership, successor: Leadership): Evidence | undefined {
   if (!follows(successor.first, leadership.highest)) return undefined;
   const ranges = successor.ranges.toSorted((one, other) => one.from - other.from);
@@ -85,6 +93,7 @@ function appendedBelow(leadership: Leadership, successor: Leadership): Evidence 
   return lowest && { offset: lowest.from, proof: lowest.origin, successor };
 }
 
+/** The lowest offset at which the successor has other records than a leadership. */
 function overwritten({ ranges, to }: Leadership, successor: Leadership): Evidence | undefined {
   const candidates = ranges.filter((range) => range.to > successor.from).sort((one, other) => one.from - other.from);
   const replacements = successor.ranges.filter(({ from }) => from < to);

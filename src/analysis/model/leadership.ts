@@ -1,45 +1,15 @@
 import { elapsed, isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import type { Closing } from '../../pipeline/kafka/exchange.ts';
+import { follows, isMergeable, isResentWithin, merge, type OffsetRange, type ProducerConnection, shareOffset } from './offset-ranges.ts';
 import type { Batches, PartitionEvent } from './traffic-events.ts';
 
-/** The batches of a busy connection are merged at once, before they cost the garbage collector time (`npm run bench -- --only chatty`). */
+/** Batches that follow each other within this time are merged at once, which saves garbage collection (`npm run bench -- --only chatty`). */
 const BURST_MILLIS = 500;
-/** A producer retries the batches that were in flight. So the first ranges of a leadership, and the last few of a burst, stay apart. */
+/** A producer retries the batches that were in flight. So the first ranges of a leadership, and the last few of a burst, are not merged. */
 const FIRST_KEPT_APART = 64;
 const LAST_KEPT_APART = 5;
 /** No broker restarts faster than this. */
 const RESTART_MILLIS = 1000;
-
-/** What a producer's connection shows of whether the producer received its responses. */
-export interface ProducerConnection {
-  /** The latest Produce request, answered or not. */
-  latestRequest: PacketPosition;
-  closing: Closing | null;
-}
-
-/** The records at the offsets `[from, to)`: one batch, or several of one connection that were merged. */
-export interface OffsetRange {
-  /** The exchange of the last batch. */
-  origin: Origin;
-  /** Null for fetched batches. */
-  connection: ProducerConnection | null;
-  readonly acks: number;
-  from: number;
-  to: number;
-  /** Less than `to - from` if the merged batches have offsets of other producers between them. */
-  records: number;
-  /** The producer's timestamps; NaN if it set none, or if a broker may have changed them. */
-  minTimestamp: number;
-  maxTimestamp: number;
-  /** Null for merged batches, and for the message formats 0 and 1, which a broker converts. */
-  checksum: number | null;
-  /** -1 without idempotence, and for fetched batches. */
-  readonly producerId: number;
-  /** It is a transaction marker. */
-  readonly isMarker: boolean;
-}
 
 /** A leader said where an earlier epoch ends in its log: by `divergingEpoch` (KIP-595), or by OffsetForLeaderEpoch (KIP-101, KIP-320). */
 export interface EpochEnd extends PartitionEvent {
@@ -108,8 +78,7 @@ export class Leadership {
   }
 
   add(range: OffsetRange): void {
-    const { ranges } = this;
-    ranges.push(range);
+    this.ranges.push(range);
     this.batchCount++;
     if (range.from < this.from) this.from = range.from;
     if (range.to > this.to) {
@@ -119,11 +88,16 @@ export class Leadership {
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
     if (!isAfter(this.last.first, range.origin.first)) this.last = range.origin;
+    this.#mergeBurst(range);
+  }
+
+  #mergeBurst(latest: OffsetRange): void {
+    const { ranges } = this;
     const index = ranges.length - LAST_KEPT_APART - 1;
     if (index <= FIRST_KEPT_APART) return;
     const older = ranges[index - 1] as OffsetRange;
     const newer = ranges[index] as OffsetRange;
-    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.origin.first, range.origin.first) < BURST_MILLIS)) return;
+    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.origin.first, latest.origin.first) < BURST_MILLIS)) return;
     merge(older, newer);
     ranges.copyWithin(index, index + 1).pop();
   }
@@ -155,8 +129,8 @@ export class Leadership {
   }
 
   /**
-   * Reduces the number of ranges to `most`. Losses begin near the end of a leadership and show near the start of the next, so a range may
-   * be the longer the farther it is from both. If there are too many connections for that, the oldest ranges are dropped.
+   * Reduces the number of ranges to `most`. Losses begin near the end of a leadership and show near the start of the next, so the ranges
+   * in the middle are merged most. If there are too many connections for that, the oldest ranges are dropped.
    */
   compact(most: number): void {
     for (let ratio = 1 / 16; this.ranges.length > most && ratio < this.to - this.from; ratio *= 4) {
@@ -174,58 +148,6 @@ export class Leadership {
     }
     this.ranges.splice(1, this.ranges.length - most);
   }
-}
-
-function isMergeable(older: OffsetRange, newer: OffsetRange): boolean {
-  return (
-    older.connection === newer.connection &&
-    older.origin.client === newer.origin.client &&
-    older.acks === newer.acks &&
-    older.producerId === newer.producerId &&
-    older.isMarker === newer.isMarker &&
-    older.to <= newer.from
-  );
-}
-
-function merge(older: OffsetRange, newer: OffsetRange): void {
-  older.origin = newer.origin;
-  older.to = newer.to;
-  older.records += newer.records;
-  older.minTimestamp = Math.min(older.minTimestamp, newer.minTimestamp);
-  older.maxTimestamp = Math.max(older.maxTimestamp, newer.maxTimestamp);
-  older.checksum = null;
-}
-
-/** Whether two ranges have more records than offsets. */
-function shareOffset(one: OffsetRange, other: OffsetRange): boolean {
-  return one.records + other.records > Math.max(one.to, other.to) - Math.min(one.from, other.from);
-}
-
-/** An idempotent retry gets the offset of its original. */
-function isResentWithin(retry: OffsetRange, known: OffsetRange): boolean {
-  return retry.producerId >= 0 && retry.producerId === known.producerId && shareTimestamps(retry, known);
-}
-
-export function shareTimestamps(one: OffsetRange, other: OffsetRange): boolean {
-  return one.minTimestamp <= other.maxTimestamp && other.minTimestamp <= one.maxTimestamp;
-}
-
-/** Whether a request was sent after another's response. The clocks of two captures may differ. */
-export function follows({ first }: Origin, { last }: Origin): boolean {
-  return first.capture === last.capture && isAfter(first, last);
-}
-
-/** Whether an acknowledged range and another one have different records at an offset. */
-export function isInConflict(acknowledged: OffsetRange, other: OffsetRange): boolean {
-  if (!shareOffset(acknowledged, other)) return false;
-  if (other.isMarker) return true;
-  if (other.minTimestamp > acknowledged.maxTimestamp || acknowledged.minTimestamp > other.maxTimestamp) return true;
-  if (acknowledged.checksum === null || other.checksum === null) return false;
-  const hasOtherOffsets = acknowledged.from !== other.from || acknowledged.to !== other.to;
-  // Recompression changes a batch's checksum, and compaction its timestamps. Both keep its first and last offset.
-  if (other.connection === null) return hasOtherOffsets && !shareTimestamps(acknowledged, other);
-  // Concurrent requests may be the two legs of a proxy that builds new batches.
-  return acknowledged.checksum === other.checksum ? hasOtherOffsets : follows(other.origin, acknowledged.origin);
 }
 
 /**

@@ -1,32 +1,27 @@
-// Records what each leader of a partition appended, and where leaders said that an epoch ends. It judges nothing: responses may arrive in
-// any order, and a server's node and cluster may become known only later. entities/losses.ts compares the leaderships.
+// Records what each leader of a partition appended, and where leaders said that an epoch ends. Responses may arrive in any order, and a
+// server's node and cluster may become known only later. So entities/truncations.ts compares the leaderships after reading.
 
 import { MAX_ACKNOWLEDGED_BATCHES } from '../../limits.ts';
 import { elapsed, isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { BatchHeaders } from '../../protocol/decode/records/batch-headers.ts';
 import { MAGIC } from '../../protocol/schema/record-batch.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
-import {
-  type EpochEnd,
-  goesBack,
-  isInConflict,
-  Leadership,
-  type LogHistory,
-  type OffsetRange,
-  type ProducerConnection,
-} from './leadership.ts';
+import { type EpochEnd, goesBack, Leadership, type LogHistory } from './leadership.ts';
+import { isInConflict, type OffsetRange, type ProducerConnection } from './offset-ranges.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Topics } from './topics.ts';
 import type { PartitionLog, Traffic } from './traffic.ts';
 import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
 
 const [UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER] = [3, 6];
-/** The most ranges of one leadership, and the fewest that it is reduced to: its first batch, its last one, and those between. */
+/** The most ranges of one leadership. */
 const MAX_RANGES = 512;
+/** A leadership keeps at least its first batch, its last one, and one range for those between. */
 const MIN_RANGES = 3;
 /** The fetched batches that are kept of each epoch. Retries, and the records that replace lost ones, come first. */
 const FETCHED_BATCHES = 128;
@@ -53,10 +48,15 @@ export class Losses extends PerClusterStore {
 
   /** Records a Produce request, and returns the state of its connection. */
   requested(connection: KafkaConnection, { first }: Origin): ProducerConnection {
-    const known = this.#connections.get(connection) ?? { latestRequest: first, closing: null };
-    if (known.latestRequest === first) this.#connections.set(connection, known);
-    else if (isAfter(first, known.latestRequest)) known.latestRequest = first;
+    const known = this.#connections.get(connection) ?? this.#addConnection(connection, first);
+    if (isAfter(first, known.latestRequest)) known.latestRequest = first;
     return known;
+  }
+
+  #addConnection(connection: KafkaConnection, latestRequest: PacketPosition): ProducerConnection {
+    const added = { latestRequest, closing: null };
+    this.#connections.set(connection, added);
+    return added;
   }
 
   closed(connection: KafkaConnection, closing: Closing): void {
@@ -110,13 +110,13 @@ export class Losses extends PerClusterStore {
     }
   }
 
-  /** Gives the end of an epoch to the leaderships that went beyond it. */
+  /** Marks the leaderships that went beyond the end of an epoch as truncated. */
   epochEnded(end: EpochEnd): void {
     const { origin, replicaId, endOffset } = end;
     const leaderships = this.#logsLike(end).find(({ history }) => history)?.history?.leaderships ?? [];
     const topicId = this.#idOf(end);
     for (const each of leaderships.slice(-NEARBY_LEADERSHIPS)) {
-      if (each.isFetched || each.to <= endOffset || !mayBeSame(each.topicId, topicId)) continue;
+      if (each.isFetched || each.to <= endOffset || !mayBeSameTopic(each.topicId, topicId)) continue;
       const isCutOff =
         replicaId >= 0
           ? this.#isFollower(each.first.server, end) && isInFollowersLog(each, end)
@@ -132,12 +132,12 @@ export class Losses extends PerClusterStore {
     return nodeId === null ? server.host === client.host && server.host !== leader.host : nodeId === replicaId;
   }
 
-  /** False after a restart, a new topic id or a later epoch. If the epoch was unknown so far, this notes it. */
+  /** Whether a batch continues `current`: not after a restart, a new topic id or a later epoch. It also sets an epoch that was unknown. */
   #isStillLeading(history: LogHistory, current: Leadership, event: Produced): boolean {
     if (event.baseOffset !== current.to && current.mayHaveRestarted(event.origin)) return false;
     // A request by name may be older than the response with the new id, if that is from another capture.
     const mayBeNewTopic = event.baseOffset < current.to || event.topic !== this.#topics.name(event.topic);
-    if (mayBeNewTopic && !mayBeSame(current.topicId, this.#idOf(event))) return false;
+    if (mayBeNewTopic && !mayBeSameTopic(current.topicId, this.#idOf(event))) return false;
     const epoch = this.#ownEpoch(event) ?? -1;
     if (epoch <= current.epoch) return true;
     if (current.epoch >= 0 || current !== history.leaderships.at(-1) || event.baseOffset < current.to) return false;
@@ -146,7 +146,10 @@ export class Losses extends PerClusterStore {
     return true;
   }
 
-  /** Responses on different connections overtake each other, and a retry may get the same offset. Otherwise the log has become shorter. */
+  /**
+   * Adds a batch below the end of the leadership. Its response may have been overtaken on another connection, or it may be a retry that got
+   * the same offset. Otherwise the log has become shorter, and a new leadership begins.
+   */
   #addBelowEnd(history: LogHistory, current: Leadership, range: OffsetRange, event: Produced): void {
     const known = current.rangeAt(range);
     // Some servers that only imitate a broker give every batch the same offset.
@@ -248,7 +251,7 @@ function isInFollowersLog({ epoch, to }: Leadership, { currentEpoch, followerEnd
   return to <= followerEnd && (currentEpoch < 0 || epoch < currentEpoch);
 }
 
-export function mayBeSame(topicId: string | null, otherId: string | null): boolean {
+export function mayBeSameTopic(topicId: string | null, otherId: string | null): boolean {
   return topicId === null || otherId === null || topicId === otherId;
 }
 

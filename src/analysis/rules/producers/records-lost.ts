@@ -1,12 +1,12 @@
-import { indexed, type NonEmpty } from '../../../base/collections.ts';
+import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { type Loss, lossesOf, wasOutsideIsr } from '../../entities/losses.ts';
-import { operationsOf } from '../../entities/operations.ts';
+import { operationsOnTopic } from '../../entities/operations.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { byPartition, factsOf, lossEvents, lossFinding, recordsAtOffsets } from './shared/loss-events.ts';
 
 const ACTION_WITH_ACKS_ALL =
@@ -57,20 +57,13 @@ function describe(cluster: Cluster, losses: NonEmpty<Loss>): Finding {
   });
 }
 
-const uncleanElections = derived((cluster) =>
-  indexed(
-    operationsOf(cluster).flatMap((each) => (each.kind === 'unclean-election' ? each : [])),
-    ({ topic }) => topic,
-  ),
-);
-
 /** An ElectLeaders request between the former leader's last write and the first sign of the loss. The clocks of two captures may differ. */
 function forcedElection(cluster: Cluster, losses: readonly Loss[]) {
   for (const { partition, leadership, proof } of losses) {
-    const election = (uncleanElections(cluster).get(partition.topic) ?? []).find(
+    const election = operationsOnTopic(cluster, partition.topic, 'unclean-election').find(
       ({ origin }) => elapsed(leadership.last.first, origin.last) > 0 && elapsed(proof.last, origin.first) < PROPAGATION_MILLIS,
     );
-    if (election !== undefined) return election;
+    if (election !== undefined) return { origin: election.origin, topic: partition.topic };
   }
   return undefined;
 }

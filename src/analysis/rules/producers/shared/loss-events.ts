@@ -38,7 +38,7 @@ function splitByTime(losses: readonly Loss[]): Loss[][] {
   return events.map((event) => event.losses);
 }
 
-/** What the findings about an event say of it. */
+/** The facts and sentences that `records-lost` and `offsets-went-back` share. */
 export function factsOf(losses: NonEmpty<Loss>) {
   const [{ acks, acknowledgedBy }] = losses;
   const topics = unique(losses, ({ partition }) => partition.topic);
