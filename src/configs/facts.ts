@@ -1,4 +1,5 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
+import { CLOCK_OFFSET_MILLIS } from '../origin/instants.ts';
 import type { Origin } from '../origin/origin.ts';
 import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
@@ -8,8 +9,8 @@ import type { ConfigEdit, ConfigValue } from './values.ts';
 
 /** How long a broker may still report a value that has been replaced. */
 export const MAX_LAG_MILLIS = 60_000;
-/** How far the clocks of two capture points, or of a capture and the controller, are expected to differ, with the delay between them. */
-export const MAX_CLOCK_OFFSET_MILLIS = 6000;
+/** How far a record of the metadata log may be from its request: the offset between their clocks, and a second for the delay. */
+export const MAX_RECORD_DISTANCE_MILLIS = CLOCK_OFFSET_MILLIS + 1000;
 /** How many earlier writes or changes of a resource are searched for a match. */
 export const LOOK_BACK = 64;
 

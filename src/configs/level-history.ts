@@ -11,8 +11,8 @@ import {
   isOnlyDescribed,
   LOOK_BACK,
   type LogRecord,
-  MAX_CLOCK_OFFSET_MILLIS,
   MAX_LAG_MILLIS,
+  MAX_RECORD_DISTANCE_MILLIS,
 } from './facts.ts';
 import { type Doubt, Level, type LevelChange } from './level.ts';
 import type { ConfigServers } from './servers.ts';
@@ -104,7 +104,7 @@ export class LevelHistory {
   /** A record of the metadata log, with its request if the capture has that. `time` is its place among the responses. */
   logged({ log: { server }, value, at, request: write, edit, isOfCreation }: LogRecord, time: PacketPosition): void {
     const cause = write && edit && { write, edit };
-    const shown = this.#takeEarlyChange(stored(this.#resource, value), time, cause ? MAX_CLOCK_OFFSET_MILLIS : MAX_LAG_MILLIS);
+    const shown = this.#takeEarlyChange(stored(this.#resource, value), time, cause ? MAX_RECORD_DISTANCE_MILLIS : MAX_LAG_MILLIS);
     const known = shown?.from ?? this.#stateBefore(edit);
     // An AlterConfigs has a record for a key that it leaves out only if that key was set.
     const from = edit?.op === 'REPLACE_ALL' && value === null && !known.isSet ? { ...UNKNOWN, isSet: true } : known;

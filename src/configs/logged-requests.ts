@@ -8,15 +8,15 @@ import {
   type ConfigWrite,
   LOOK_BACK,
   type LogRecord,
-  MAX_CLOCK_OFFSET_MILLIS,
   MAX_LAG_MILLIS,
+  MAX_RECORD_DISTANCE_MILLIS,
   writtenAt,
 } from './facts.ts';
 import type { ConfigServers } from './servers.ts';
 import { type ConfigEdit, mayResultFrom } from './values.ts';
 import { isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
 
-/** What a request may have written one record for: an edit, or with a null edit the creation or deletion of its topic. */
+/** The part of a request that may have caused a record: one edit or, if that is null, the creation or deletion of a topic. */
 interface Source {
   readonly write: ConfigWrite;
   readonly edit: ConfigEdit | null;
@@ -30,7 +30,7 @@ interface Match extends Source {
 
 /** How many of the nearest requests are considered for a record. */
 const MAX_CANDIDATES = 4;
-/** Offsets that are this close are taken for those of the same two clocks. */
+/** Two time offsets that differ by less than this may both come from the same pair of clocks. */
 const JITTER_MILLIS = 1000;
 
 /** Sets `request` and `edit` of all records. The nearest pairs are matched first, and each edit of a request has at most one record. */
@@ -127,7 +127,7 @@ function nearestPairs(candidates: readonly Match[]): Match[] {
 function plausibilityAmong(pairs: readonly Match[]): (match: Match) => boolean {
   const sorted = pairs.toSorted((one, other) => one.offsetMillis - other.offsetMillis);
   return ({ write, offsetMillis }) => {
-    if (Math.abs(offsetMillis) <= MAX_CLOCK_OFFSET_MILLIS) return true;
+    if (Math.abs(offsetMillis) <= MAX_RECORD_DISTANCE_MILLIS) return true;
     const start = countWhile(sorted, (other) => other.offsetMillis < offsetMillis - JITTER_MILLIS);
     return sorted
       .slice(start, start + LOOK_BACK)

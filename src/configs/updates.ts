@@ -9,7 +9,7 @@ import { isAccepted, isCreation, mayBeApplied } from './writes.ts';
 /** One operation on a resource, known from its request, from its records in the metadata log, or from both. */
 export type Update = {
   readonly kind: 'alteration' | 'creation' | 'deletion';
-  /** Where it lies among the responses. It is never before that of the previous update. */
+  /** The time by which it is sorted among the responses. It is never before that of the previous update. */
   readonly at: PacketPosition;
 } & (
   | { readonly write: ConfigWrite; readonly records: readonly LogRecord[] }
@@ -29,7 +29,7 @@ export function updatesOf(resource: ConfigResource): Update[] {
     .filter((write) => mayBeApplied(write) && !recorded.has(write))
     .map((write): Update => ({ kind: kindOf(write), at: write.first, write, records: [] }));
   const updates = [...logged, ...requested].sort((one, other) => compareTimes(one.at, other.at));
-  if (logged.length > 0) for (const index of updates.keys()) moveBeforeRival(updates, index);
+  if (logged.length > 0) for (const index of updates.keys()) moveBeforeConcurrentWrite(updates, index);
   return updates;
 }
 
@@ -73,20 +73,20 @@ function loggedUpdates(all: readonly LogRecord[]): Update[] {
  * The controller writes no record for a value that a topic already has (`ConfigurationControlManager`). So a request that has no record in
  * a log without gaps came before a concurrent one that replaced its value, even if it was captured later.
  */
-function moveBeforeRival(updates: Update[], index: number): void {
+function moveBeforeConcurrentWrite(updates: Update[], index: number): void {
   const update = updates[index] as Update;
   const { write } = update;
   if (write === null || update.kind !== 'alteration' || update.records.length > 0 || !isAccepted(write)) return;
   const states = new Map<string | null, ConfigValue>(write.edits.map((edit) => [edit.key, afterEdit(write.resource, edit, UNKNOWN)]));
   const differs = ({ key, value }: LogRecord) => !agree(states.get(key) ?? UNKNOWN, stored(write.resource, value));
-  const [rival, older] = updates
+  const [concurrent, older] = updates
     .slice(Math.max(0, index - LOOK_BACK), index)
     .filter(({ records }) => records.some(({ key }) => states.has(key)))
     .reverse();
-  const record = rival?.records.find(differs);
-  if (!rival || !record?.run || older?.records.some(differs)) return;
-  if (isAfter(write.last, record.run.last) || elapsed(rival.at, write.first) > MAX_LAG_MILLIS) return;
-  const place = updates.lastIndexOf(rival, index);
+  const record = concurrent?.records.find(differs);
+  if (!concurrent || !record?.run || older?.records.some(differs)) return;
+  if (isAfter(write.last, record.run.last) || elapsed(concurrent.at, write.first) > MAX_LAG_MILLIS) return;
+  const place = updates.lastIndexOf(concurrent, index);
   updates.copyWithin(place + 1, place, index);
-  updates[place] = { ...update, at: rival.at };
+  updates[place] = { ...update, at: concurrent.at };
 }

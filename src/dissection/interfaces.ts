@@ -111,8 +111,8 @@ export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink
 export interface DecodedExchangeSink extends Pick<ExchangeSink, 'closed'> {
   exchange(exchange: DecodedExchange): void;
   /**
-   * If present, it receives the requests that write configs and match the filter, unless their API is printed or observed. They have no number, and
-   * count neither in the totals nor in the diagnostics. A forwarded one comes without its Envelope, as its client sent it.
+   * If present, it receives the requests that write configs and match the filter, unless their API is printed or observed. They have no
+   * number, and count neither in the totals nor in the diagnostics. A forwarded one comes without its Envelope, as its client sent it.
    */
   readonly configWrite?: ((exchange: DecodedExchange, isForwarded: boolean) => void) | undefined;
 }

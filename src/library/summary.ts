@@ -29,7 +29,7 @@ export async function summary(captures: GivenCapture | readonly GivenCapture[], 
 export function summaryAnswer(
   captures: readonly string[],
   { filter: options, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,
-  foldsFindings = false,
+  isFolded = false,
 ): Answer<SummaryRow> {
   const scope = new Scope(Filter.of(options));
   const pass = analysisPass(scope, allReaders, allCountReaders);
@@ -41,7 +41,7 @@ export function summaryAnswer(
         packets: new PacketNames(captures),
         showSecrets,
         scope,
-        foldsFindings,
+        isFolded,
       }),
   };
 }

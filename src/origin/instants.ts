@@ -60,7 +60,7 @@ export function elapsed(from: PacketTime | null, to: PacketTime | null): number 
 }
 
 /** The clocks of two captures may be this far apart. */
-const CLOCK_OFFSET_MILLIS = 5000;
+export const CLOCK_OFFSET_MILLIS = 5000;
 
 /** Like {@link elapsed}, but the least that it can be if the packets are in different captures, whose clocks may differ. */
 export function leastElapsed(from: PacketPosition, to: PacketPosition): number {

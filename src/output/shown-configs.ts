@@ -140,3 +140,8 @@ export function titleOf({ type, name }: Resource): string {
   // An empty name stays empty, since it stands for all brokers.
   return resourceText(resourceTypeName(type), name && visibleText(name));
 }
+
+/** Whether a response has configs for a resource, all of them decoded, including each key that the request named. */
+export function hasAllAskedConfigs(resource: ShownResource, keys: readonly string[] | null): boolean {
+  return isWhole(resource) && resource.configCount !== 0 && (keys ?? []).every(resource.configNamed);
+}

@@ -25,8 +25,9 @@ export interface Broker {
 
 const inferredNodeIds = derived(() => new Map<Server, number>());
 
-/** Begins the query anew, with node ids that inference has found for some servers. */
+/** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
 export function identifyServers(cluster: Cluster, nodeIds: ReadonlyMap<Server, number>): void {
+  // `derived` caches its values by this object.
   cluster.capture = { ...cluster.capture };
   for (const [server, nodeId] of nodeIds) inferredNodeIds(cluster).set(server, nodeId);
 }

@@ -11,8 +11,8 @@ import { routineOf, sentencesOf } from './render.ts';
 import type { About, Finding, OwnFields } from './rule.ts';
 import * as say from './say.ts';
 
-// For people, findings of one kind are folded into one. Their rule's `sumUp` words it. Without that, it has the words of its first member,
-// followed by the titles of the next and the subjects of the rest.
+// For people, findings of one kind are folded into one. The rule's `sumUp` gives its title and text. Otherwise it has those of its
+// first member, followed by the titles of the next and the subjects of the rest.
 
 /** Members after the first whose titles are quoted. */
 const MAX_QUOTED = 2;
@@ -64,17 +64,17 @@ function kindOf({ rule, finding: { clusterId, variant, about } }: Linked): unkno
   return [rule.code, clusterId, variant, about.errors?.toSorted(), about.configKeys?.toSorted()];
 }
 
-/** Findings that no cause has in common must also have the same explanation, and all be problems or all be notices. */
+/** Findings without a common cause must also have the same explanation, and all be problems or all be notices. */
 function rootKindOf(linked: Linked): unknown[] {
   const { harm, probableCause, evidence } = linked.finding;
   return [kindOf(linked), evidence?.view === 'lines' && [...(evidence.apis ?? [])], messageText(probableCause || []), !harm];
 }
 
 /**
- * The fewest root findings that are folded. Those about connections say the same of each broker or client. Those about topics, groups or
+ * How many root findings it takes to fold them. Those about connections say the same of each broker or client. Those about topics, groups or
  * configs each have facts of their own, so notices are folded only if they are many, and problems never.
  */
-function fewestFolded(linked: Linked): number {
+function minFoldSize(linked: Linked): number {
   const {
     harm,
     about: { topics, groups, resources },
@@ -87,7 +87,7 @@ function fewestFolded(linked: Linked): number {
 /** Groups the root findings of one kind that overlap in time, and keeps their order. */
 function incidents(roots: readonly Linked[]): NonEmpty<Linked>[] {
   const incidentOf = new Map<Linked, { readonly subjects: ReadonlySet<string> }>();
-  const foldable = roots.filter((each) => fewestFolded(each) <= roots.length);
+  const foldable = roots.filter((each) => minFoldSize(each) <= roots.length);
   for (const same of grouped(foldable, rootKindOf)) {
     let incident = { subjects: new Set<string>(), end: Number.NEGATIVE_INFINITY };
     for (const linked of same.toSorted((one, other) => periodOf(one)[0] - periodOf(other)[0] || 0)) {
@@ -102,7 +102,7 @@ function incidents(roots: readonly Linked[]): NonEmpty<Linked>[] {
   }
   const keyOf = (linked: Linked) => {
     const incident = incidentOf.get(linked);
-    return incident && incident.subjects.size >= fewestFolded(linked) ? incident : linked;
+    return incident && incident.subjects.size >= minFoldSize(linked) ? incident : linked;
   };
   return [...indexed(roots, keyOf).values()];
 }

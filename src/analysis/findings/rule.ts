@@ -40,10 +40,10 @@ export interface Rule {
   };
   /** Codes of the findings that can explain this one, the best explanation first. */
   readonly causedBy?: readonly FindingCode[];
-  /** Its findings are slowness that many faults cause and that a busy cluster always has, so they follow all other notices. */
+  /** It reports general slowness, which has many causes and is common in a busy cluster. Its notices come after the specific ones. */
   readonly isUnspecific?: boolean;
   find(cluster: Cluster): Iterable<Finding>;
-  /** Words several of its findings as one, for people. The worst is first. fold.ts chooses them, and has a default. */
+  /** The title and text for several findings that fold.ts joins, the worst first. Without it, they get those of the first. */
   sumUp?(findings: NonEmpty<Finding>, cluster: Cluster): Pick<Finding, 'title' | 'text'>;
 }
 

@@ -3,7 +3,7 @@ import { isLoopback } from '../../contract/address.ts';
 import type { CapturePoint } from '../../contract/capture-point.ts';
 import type { Server } from '../../origin/server.ts';
 import { descriptions } from '../entities/assignments.ts';
-import { type Broker, brokerAt, brokerCount, hasSeveralClusters, isController, sharedAddressesOf } from '../entities/brokers.ts';
+import { type Broker, brokerAt, brokerCount, hasSeveralClusters, sharedAddressesOf } from '../entities/brokers.ts';
 import { memberships } from '../entities/memberships.ts';
 import { committedOffsetsOf, offsetsByGroup } from '../entities/offsets.ts';
 import { flowsOf } from '../entities/topics.ts';
@@ -44,7 +44,7 @@ export const capturedBroker = derived((cluster): Broker | null => {
   // On one host, the clients of several brokers may have the brokers' own address.
   const servers = isLoopback(home) ? all.filter(({ server }) => server.host === home) : incoming;
   const brokers = unique(servers, ({ server }) => brokerAt(cluster, server));
-  const [only = null, other] = brokers.filter((broker) => broker.nodeId !== null && !isController(cluster, broker));
+  const [only = null, other] = brokers.filter((broker) => broker.nodeId !== null && !broker.isController);
   return other === undefined ? only : null;
 });
 

@@ -43,8 +43,8 @@ import { TrafficQuery } from './traffic.ts';
 const MAX_UNFOLDED_CLIENTS = 3;
 
 interface SummaryOptions extends ConfigOptions {
-  /** Equal findings become one row, and so do the instances of a service. This is for tables only, since the output contract has a row for each. */
-  readonly foldsFindings?: boolean;
+  /** Findings of one kind become one row, and so do the instances of a service. Only for tables: the output contract has a row for each. */
+  readonly isFolded?: boolean;
 }
 
 /** The rows of `summary`: each type together, in the order of the output contract. */
@@ -54,16 +54,16 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: S
   const capture = captureRow(cluster, record, traffic);
   yield capture;
   const findings = findingsIn(scope, packets);
-  yield* (options.foldsFindings ? foldedFindings(findings, scope, packets) : findings).map(({ row }) => row);
+  yield* (options.isFolded ? foldedFindings(findings, scope, packets) : findings).map(({ row }) => row);
   yield* otherFailures(scope, findings).map((failure) => failureRow(failure, packets));
   yield* apiRows(scope.filteredCounts.requests);
-  yield* clientRows(scope, capture.seconds, packets, options.foldsFindings);
+  yield* clientRows(scope, capture.seconds, packets, options.isFolded);
   yield* refusalRows(scope, packets);
   yield* alterationRows(cluster, options);
   yield* createdRows(cluster, options);
   yield* versionRows(scope, packets);
   yield* connectionRows(scope, packets);
-  yield* traffic.summaryRows(options.foldsFindings);
+  yield* traffic.summaryRows(options.isFolded);
   yield* rebalanceRows(scope, packets);
   yield* pathRows(scope);
   yield* loadRows(scope);
@@ -101,14 +101,14 @@ function apiRows({ requests: { apis } }: CountingStores): ApiRow[] {
 }
 
 /** One row for each client id. The busiest minute, and whether that is a storm, are those of one cluster, as in the finding. */
-function clientRows({ cluster, filteredCounts }: Scope, seconds: number | null, packets: PacketNames, isForPeople = false): ClientRow[] {
+function clientRows({ cluster, filteredCounts }: Scope, seconds: number | null, packets: PacketNames, isFolded = false): ClientRow[] {
   const byId = [...indexed(filteredCounts.requests.requests.configClients, ([clientId]) => clientId)].map(([id, entries]) => {
     const inClusters = entries.map(([, client]) => client);
     return { id, inClusters, row: clientRow(id, inClusters, seconds, packets) };
   });
   // People get one row for each service. An instance with a storm keeps its own.
-  const isFolded = isForPeople && isWorthFolding(cluster, byId.length, MAX_UNFOLDED_CLIENTS);
-  const rows = Array.from(indexed(byId, (each) => (isFolded && !each.row.storm ? serviceKey(each.id) : each)).values(), (same) => {
+  const foldsServices = isFolded && isWorthFolding(cluster, byId.length, MAX_UNFOLDED_CLIENTS);
+  const rows = Array.from(indexed(byId, (each) => (foldsServices && !each.row.storm ? serviceKey(each.id) : each)).values(), (same) => {
     if (same.length === 1) return same[0].row;
     const instances = same.map(({ id }) => ({ id, host: '' })) as NonEmpty<ClientOnHost>;
     const [service, pattern] = [countedServiceId(instances, knownIds(cluster)), serviceId(instances, knownIds(cluster))];

@@ -114,12 +114,9 @@ export class TrafficQuery {
   }
 
   /** The largest topics and groups, for `summary`. */
-  summaryRows(isForPeople = false): (TopicRow | GroupRow)[] {
+  summaryRows(isFolded = false): (TopicRow | GroupRow)[] {
     const largest = this.#flowsByTopic().slice(0, SUMMARY_ROWS);
-    return [
-      ...largest.map((flows) => (isForPeople ? this.#topicWithServices(flows) : this.#topicRow(flows))),
-      ...this.groups(SUMMARY_ROWS),
-    ];
+    return [...largest.map((flows) => (isFolded ? this.#topicWithServices(flows) : this.#topicRow(flows))), ...this.groups(SUMMARY_ROWS)];
   }
 
   *topics(): Generator<TopicRow> {

@@ -12,7 +12,7 @@ import { firstError } from '../../protocol/decode/first-error.ts';
 import { resourceEntries } from '../../protocol/decode/resources.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { askedKeys, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
+import { askedKeys, hasAllAskedConfigs, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { configCount, hasManyConfigs } from '../tree/folded-configs.ts';
 import { MANY_RESOURCES } from './name-lists.ts';
 
@@ -157,8 +157,7 @@ export class PrintedExchanges {
       if (lastError !== null) endedErrors.set(title, lastError);
       const compared = this.#configs.compare(description);
       const { resource, keys } = description;
-      const isKnown =
-        compared.unknown !== 'values' && isWhole(resource) && resource.configCount !== 0 && (keys ?? []).every(resource.configNamed);
+      const isKnown = compared.unknown !== 'values' && hasAllAskedConfigs(resource, keys);
       if (isKnown) known.add(title);
       if (compared.unknown === 'synonyms') withNewSynonyms.push(title);
       hasUnknown ||= compared.unknown !== null;

@@ -6,7 +6,7 @@ import { countText, many } from '../../base/text/quantities.ts';
 import type { ShownConfig } from '../../configs/recent/shown-config.ts';
 import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { safeText } from '../safe-text.ts';
-import { isWhole } from '../shown-configs.ts';
+import { hasAllAskedConfigs } from '../shown-configs.ts';
 import { columnsOf } from '../text.ts';
 import { configRow, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, sourceRoom } from './config-table.ts';
@@ -34,7 +34,7 @@ interface Value {
 /** A topic for which there is nothing to report but its values. */
 export function isPlainTopic({ resource, keys, differences, endedError }: ResourceFacts): boolean {
   if (resource.type !== TOPIC || resource.error !== null || differences.length > 0 || endedError !== null) return false;
-  return isWhole(resource) && resource.configCount !== 0 && (keys ?? []).every(resource.configNamed);
+  return hasAllAskedConfigs(resource, keys);
 }
 
 /** The values of many topics, from one response or from several. */

@@ -19,10 +19,10 @@ const LISTED_EDITS = 12;
 /** With `--full` all resources are named, so a line ends after this many. */
 const MAX_NAMES = 10_000;
 
-/** The texts of the client of a write. */
+/** How the client of a write is printed. */
 export interface Writer {
   readonly name: string;
-  /** Printed if the line has room. Empty if `name` includes it, since the client id says nothing, or if it is unknown. */
+  /** Printed if the line has room. Empty if it is unknown, or if `name` has it because the client id is generic. */
   readonly host: string;
 }
 
@@ -59,7 +59,7 @@ export class WriteRun {
     this.#action = write === 'repeats' ? null : { apiKey: decoded.exchange.apiKey, edits: write.edits };
   }
 
-  /** Whether a write that is no repeat belongs in this line. */
+  /** Whether a new write belongs in this line. */
   accepts(decoded: DecodedExchange, { title, edits }: AcceptedWrite): boolean {
     if (this.#count >= MAX_NAMES || this.#titles.has(title)) return false;
     const other = [writerOf(decoded, this.#view), { apiKey: decoded.exchange.apiKey, edits }];
@@ -77,13 +77,13 @@ export class WriteRun {
     const view = this.#view;
     const { name, host } = this.#writer;
     const time = this.#firstTime === this.#lastTime ? this.#firstTime : `${this.#firstTime} to ${this.#lastTime}`;
-    const text = `${time}  ${name} ${this.#predicate()}`;
+    const text = `${time}  ${name} ${this.#actionText()}`;
     const withHost = `${text}; ${nonBreaking(`from ${host}`)}`;
     const showsHost = host !== '' && (view.full || fits(withHost, view) || !fits(text, view));
     return textLines(showsHost ? withHost : text, this.#action === null ? view.theme.about : view.theme.code, view, 0, INDENT);
   }
 
-  #predicate(): string {
+  #actionText(): string {
     const titles = [...this.#titles];
     if (this.#action === null) {
       const resources = titles.length > MANY_RESOURCES ? `more than ${MANY_RESOURCES} resources` : namesText(titles, this.#view);

@@ -162,7 +162,7 @@ function largestFlowTable(all: readonly FlowRow[], topics: readonly TopicRow[], 
   const byTopic = grouped(clients.length > 0 ? clients : all, topicText).sort(([one], [other]) => rankOf(one) - rankOf(other));
   const shown = byTopic.flatMap((own): TopicFlows[] => {
     const rank = rankOf(own[0]);
-    const largest = new Set(rank < MAX_TOPICS ? grouped(own, ({ role }) => role).flatMap(withoutRest) : []);
+    const largest = new Set(rank < MAX_TOPICS ? grouped(own, ({ role }) => role).flatMap(largestThatFit) : []);
     const isShown = (flow: FlowRow) => largest.has(flow) || failing.has(flow);
     const flows = own.filter(isShown);
     return isNonEmpty(flows) ? [{ total: topics[rank], flows, hidden: own.filter((flow) => !isShown(flow)) }] : [];
@@ -177,8 +177,8 @@ function largestFlowTable(all: readonly FlowRow[], topics: readonly TopicRow[], 
   return { ...flowTable(shown, cells, leftOut.flow !== undefined), footers };
 }
 
-/** The line that counts the other flows takes the place of the last one. */
-function withoutRest(flows: readonly FlowRow[]): readonly FlowRow[] {
+/** If not all flows fit, one line is left for the sum of the others. */
+function largestThatFit(flows: readonly FlowRow[]): readonly FlowRow[] {
   return flows.length > SHOWN_FLOWS ? flows.slice(0, SHOWN_FLOWS - 1) : flows;
 }
 

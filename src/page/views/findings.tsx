@@ -25,7 +25,9 @@ export function Findings() {
   const { report, view } = usePage();
   const risks = report.findings.filter(isSecurityRisk);
   const routine = report.findings.filter((finding) => finding.routine !== undefined);
-  const causes = report.findings.filter((finding) => finding.causedBy === null && !isSecurityRisk(finding) && !routine.includes(finding));
+  const causes = report.findings.filter(
+    (finding) => finding.causedBy === null && !isSecurityRisk(finding) && finding.routine === undefined,
+  );
   const problems = causes.filter(isProblem).length;
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
   const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));

@@ -19,8 +19,8 @@ const LONG_ROUND_TRIP_MILLIS = 100;
 const MIN_BAND_SHARE = 0.005;
 
 /**
- * A lane for each client host with a network fault, or follower with a slow network, the most severe first; without faults, one lane for all hosts. Only the faults in
- * `harmful`, and silent servers, are drawn red.
+ * A lane for each client host with a network fault and each follower with a slow network, the most severe first. Without faults, there is
+ * one lane for all hosts. Only the faults in `harmful`, and silent servers, are drawn red.
  */
 export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subject>): Lane[] {
   const [start, end] = [context.axis.millis[0], context.axis.millis.at(-1)];
