@@ -6,6 +6,7 @@ import { elapsed, isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../origin/timings.ts';
 import { MIN_TIMEOUT_MILLIS } from '../../protocol/decode/records/resends.ts';
+import { FETCH } from '../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Leadership } from '../model/leadership.ts';
@@ -118,7 +119,7 @@ function lacksBytes({ capture }: Cluster): boolean {
 /** Whether something explains the truncation, other than a topic that was created again. */
 function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): boolean {
   const { offset, proof, former, successor } = truncation;
-  if (successor === null) return true;
+  if (successor === null) return proof.apiKey === FETCH || keepsItsId(truncated);
   // The epochs of a new topic begin at 0 again.
   const formerEpoch = Math.max(former.epoch, former.listedEpoch);
   const isLaterEpoch = (epoch: number) => truncated.leadership.topicId !== null && formerEpoch >= 0 && epoch > formerEpoch;
@@ -132,6 +133,16 @@ function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncatio
   // have at least half of the log.
   const isReplicated = [former, truncated.leadership].some(({ ranges }) => ranges.some(({ acks, to }) => acks === ACKS_ALL && to > offset));
   return !isReplicated && (successor.epoch > Math.max(formerEpoch, 0) || 2 * offset >= former.to);
+}
+
+/**
+ * OffsetForLeaderEpoch has only a topic's name, so its response may be about a new topic whose id the capture lacks. A later leader under
+ * the same id rules that out.
+ */
+function keepsItsId({ partition: { topic, index }, leadership, nearby }: TruncatedLeadership): boolean {
+  const { topicId, epoch } = leadership;
+  if (topicId === null || nearby.some((each) => each.topicId === topicId && isLater(each, leadership))) return true;
+  return topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
 }
 
 /** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */

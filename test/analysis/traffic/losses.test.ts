@@ -103,6 +103,18 @@ const cases: Record<string, [lost: number, ...ScriptedConnection[]]> = {
     at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
     at(2, epochEnds(102)),
   ],
+  'an epoch has ended, perhaps that of a new topic with the same name': [
+    0,
+    at(3, ordersMetadata(0, { leaderEpoch: 1 })),
+    at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
+    at(2, epochEnds(102)),
+  ],
+  'an epoch has ended, and the topic has a later one under the same id': [
+    4,
+    at(3, ordersMetadata(0, { leaderEpoch: 1 }), ordersMetadata(6, { leaderId: 2, leaderEpoch: 3 })),
+    at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
+    at(2, epochEnds(102)),
+  ],
   'the records may be of a later epoch than the one that ended': [0, listed, at(1, ...safeWrites), at(2, epochEnds(102))],
   'a truncation is captured after the follower has led again': [
     0,
