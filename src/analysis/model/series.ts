@@ -1,5 +1,6 @@
 import type { Instant } from '../../contract/time.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
+import { leastElapsed } from '../../origin/instants.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of several 100,000 instances.
@@ -241,7 +242,10 @@ export class Gauge {
   /** Merges two gauges that track the same offset, as seen by different sources. */
   joined(other: Gauge): Gauge {
     if (this.seen === null || other.seen === null) return this.seen === null ? other : this;
-    const [earlier, later] = secondsOf(this.seen) > secondsOf(other.seen) ? [other, this] : [this, other];
+    // Offsets grow, which shows the order where the clocks of two captures can't.
+    const isUnordered = leastElapsed(this.seen, other.seen) < 0 && leastElapsed(other.seen, this.seen) < 0;
+    const isLater = isUnordered ? (this.value ?? 0) > (other.value ?? 0) : secondsOf(this.seen) > secondsOf(other.seen);
+    const [earlier, later] = isLater ? [other, this] : [this, other];
     const both = new Gauge((this.#resolution.seconds < other.#resolution.seconds ? this : other).#resolution);
     const latest = { time: secondsOf(later.seen as PacketPosition), value: later.value as number };
     for (const { time, value } of [...[...earlier.points(), ...later.points()].sort(byTime), latest]) {

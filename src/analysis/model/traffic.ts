@@ -1,6 +1,6 @@
 import type { TimestampType } from '../../contract/traffic-rows.ts';
 import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
+import { CLOCK_OFFSET_MILLIS, isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -327,8 +327,13 @@ export class Traffic extends Store {
 
 /** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
 export function observe(gauge: Gauge, { first, last }: Origin, offset: number): void {
-  const isStale = offset < (gauge.value ?? 0) && secondsOf(first) <= (gauge.last?.time ?? 0);
+  const isStale = offset < (gauge.value ?? 0) && earliestSeconds(first, gauge.seen) <= (gauge.last?.time ?? 0);
   if (offset >= 0 && !isStale) gauge.set(last, offset);
+}
+
+/** The earliest time that a packet can have by the clock of another packet's capture. */
+function earliestSeconds(packet: PacketPosition, other: PacketPosition | null): number {
+  return secondsOf(packet) - (packet.capture === other?.capture ? 0 : CLOCK_OFFSET_MILLIS / 1000);
 }
 
 /** A response that had to wait may have an offset from before a deletion. */

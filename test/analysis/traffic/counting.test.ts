@@ -443,3 +443,17 @@ test('a group row has the assignor of the latest rebalance', async (t) => {
   const rows = await traffic('test/data/cluster/healthy-deployment.pcap.gz');
   t.true(rows.some((row) => row.type === 'group' && row.assignor === 'range'));
 });
+
+for (const [where, server] of [
+  ['the same broker', '10.0.0.1:9092'],
+  ['the former leader', OTHER.server],
+] as const) {
+  test(`a capture at ${where} whose clock is ahead does not lower the high watermark`, async (t) => {
+    const behind = captureOf({ script: [watermark(1, 10), { ...watermark(3, 30), correlationId: 1 }] });
+    const ahead = captureOf({ client: OTHER.client, server, script: [watermark(2 + 4, 20)] });
+    t.like(
+      (await traffic([behind, ahead])).filter((row) => row.type === 'partition'),
+      [{ highWatermark: 30 }],
+    );
+  });
+}
