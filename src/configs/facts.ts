@@ -1,5 +1,5 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import { CLOCK_OFFSET_MILLIS } from '../origin/instants.ts';
+import { CLOCK_OFFSET_MILLIS, type Span } from '../origin/instants.ts';
 import type { Origin } from '../origin/origin.ts';
 import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
@@ -23,6 +23,13 @@ export interface ConfigResource extends Resource {
   /** The accepted DeleteTopics requests, which have no edits. */
   deletions: ConfigWrite[];
   records: LogRecord[];
+  /** The times in which the topic got a new id. Absent for almost all resources. */
+  recreations?: readonly Recreation[];
+}
+
+/** A topic was deleted and created again, between the last response with its former id and the first one with the new id. */
+export interface Recreation extends Span {
+  readonly server: Server;
 }
 
 /** A fact of one server. If that server later reports another cluster id, the fact gets a server of its own. */
@@ -169,6 +176,8 @@ export interface ConfigChange {
   next: ConfigChange | null;
   /** The time to sort by instead of `at`, if the change took effect after one with a later time. */
   sortedAt?: PacketPosition;
+  /** Another capture has a write of another value at about the same time, and nothing shows which of them took effect last. */
+  isUnordered?: boolean;
 }
 
 /** Whether a change altered the config, or may have. */

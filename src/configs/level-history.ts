@@ -1,5 +1,5 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import { elapsed, isAfter } from '../origin/instants.ts';
+import { elapsed, isAfter, leastElapsed } from '../origin/instants.ts';
 import type { Server } from '../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
@@ -8,6 +8,7 @@ import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import {
   type Cause,
   type ConfigChange,
+  type ConfigWrite,
   isOnlyDescribed,
   LOOK_BACK,
   type LogRecord,
@@ -70,6 +71,8 @@ export class LevelHistory {
   #wasStated = false;
   /** When the topic was deleted, as long as nothing is known of a new one. */
   #deletedAt: PacketPosition | null = null;
+  /** The changes of which any may have been the last, because their requests are in captures whose clocks may differ. */
+  #unordered: LevelChange[] = [];
 
   constructor(resource: Resource, key: string, source: number, servers: ConfigServers) {
     this.#resource = resource;
@@ -96,9 +99,45 @@ export class LevelHistory {
   /** A request without a record for this key. */
   accepted(cause: Cause): void {
     const { edit, write } = cause;
-    const from = this.#stateBefore(edit);
+    const result = afterEdit(this.#resource, edit, UNKNOWN);
+    const rivals = this.#rivalsOf(write, result);
+    const from = rivals.length > 0 ? UNKNOWN : this.#stateBefore(edit);
     const state = this.#keepsPlaceholder(edit, from) ? from : afterEdit(this.#resource, edit, from);
-    this.#add(from, write.first, { state, server: write.server, at: write.last }, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
+    const report = { state, server: write.server, at: write.last };
+    const change = this.#add(from, write.first, report, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
+    if (rivals.length === 0) return;
+    this.#unordered = [...rivals, change];
+    for (const each of this.#unordered) [each.from, each.isUnordered] = [UNKNOWN, true];
+    this.#beginDoubt(write.first);
+  }
+
+  /** The last changes, from the first one with another result that may have followed a write although its capture's clock says otherwise. */
+  #rivalsOf({ first }: ConfigWrite, result: ConfigValue): LevelChange[] {
+    const recent = this.#changes.slice(-LOOK_BACK);
+    const index = recent.findIndex(
+      ({ by, op, to }, index) =>
+        by !== null &&
+        by.last.capture !== first.capture &&
+        leastElapsed(by.last, first) <= 0 &&
+        !agree(to, result) &&
+        // A topic is created before it is altered, unless it existed before.
+        (op !== 'CREATE' || index > 0),
+    );
+    return index < 0 ? [] : recent.slice(index);
+  }
+
+  /** Once all the unordered writes have reached the brokers, a report shows which was the last. Returns false before that. */
+  #settleOrder(report: Report): boolean {
+    if (this.#unordered.some(({ notAfter }) => leastElapsed(notAfter, report.at) < PROPAGATION_MILLIS)) return false;
+    const shown = this.#unordered.findLast(({ to }) => matches(to, report.state));
+    if (shown !== undefined) {
+      this.#changes.push(...this.#changes.splice(this.#changes.lastIndexOf(shown), 1));
+      this.#current = { ...report, state: shown.to };
+      shown.isUnordered = false;
+      this.#views.clear();
+    }
+    this.#unordered = [];
+    return true;
   }
 
   /** A record of the metadata log, with its request if the capture has that. `time` is its place among the responses. */
@@ -172,6 +211,7 @@ export class LevelHistory {
   /** Returns false if the report was ignored. */
   described(report: Report): boolean {
     if (this.#deletedAt !== null) this.#describedAfterDeletion(report, this.#deletedAt);
+    if (this.#unordered.length > 0 && !this.#settleOrder(report)) return true;
     const latest = this.#changes.at(-1);
     // If no broker has ever listed an accepted value, they may be hiding it. Its absence then doesn't mean that it was deleted.
     if (report.isAbsent && latest?.to.isSet && latest.shownAt === null) return false;
@@ -383,7 +423,7 @@ export class LevelHistory {
     this.#changes.push(change);
     this.#current = { ...report, server };
     this.#endDoubt(by?.first ?? notAfter);
-    this.#deletedAt = null;
+    [this.#deletedAt, this.#unordered] = [null, []];
     [this.#unconfirmed, this.#wasStated, this.#isStated] = [null, this.#isStated, !report.isInferred];
     return change;
   }

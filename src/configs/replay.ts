@@ -9,7 +9,7 @@ import { LevelHistory, type Report } from './level-history.ts';
 import { mayFollowAncestor } from './loggers.ts';
 import { type Observation, observationsOf, varyingKeys } from './series.ts';
 import type { ConfigServers } from './servers.ts';
-import { timeOf, type Update, updatesOf } from './updates.ts';
+import { timeOf, type Update, unseenRecreations, updatesOf } from './updates.ts';
 import { isClusterDefault, isSetOnBrokers, ownSource, reported, stored, UNSET } from './values.ts';
 import { isAccepted, isCreation, leftOut, replacesAll } from './writes.ts';
 
@@ -39,6 +39,10 @@ export function replay(
   const events = [
     ...snapshot.map((record) => ({ at: writtenAt(record), play: () => replayer.restored(record) })),
     ...updates.map((update, index) => ({ at: update.at, play: () => replayer.updated(update, updates[index + 1]) })),
+    ...unseenRecreations(resource).flatMap(({ first, last }) => [
+      { at: first, play: () => replayer.recreationBegan(first) },
+      { at: last, play: () => replayer.recreationEnded(last) },
+    ]),
     ...observationsOf(resource.descriptions).map((observation) => ({ at: observation.at, play: () => replayer.described(observation) })),
     ...[...keys].flatMap((key) => inferred(key).map((report) => ({ at: report.at, play: () => replayer.inferred(key, report) }))),
   ];
@@ -103,6 +107,8 @@ class Replayer {
   readonly #listings = { begun: 0, ended: 0 };
   /** For keys that haven't appeared yet: the last request that replaced all keys, and the last description of all keys, in order of time. */
   readonly #omissions = new Map<'request' | 'description', (state: KeyState, key: string) => void>();
+  /** The topic is deleted and created again at some point of the current time span, so each write may be to the old topic. */
+  #isBeingRecreated = false;
 
   constructor(resource: ConfigResource, keys: ReadonlySet<string>, servers: ConfigServers) {
     this.#resource = resource;
@@ -126,12 +132,24 @@ class Replayer {
     }
     for (const record of records) if (record.key !== null) this.#logged(record.key, record, at);
     const recorded = new Set(records.map(({ key }) => key));
-    if (write !== null) this.#written(write, recorded);
-    else if (kind === 'creation') {
+    if (write !== null) {
+      this.#written(write, recorded);
+      if (this.#isBeingRecreated) this.#deleted(write.last);
+    } else if (kind === 'creation') {
       const [first] = records;
       for (const key of [...this.#overridden]) if (!recorded.has(key)) this.#logged(key, { ...first, key, value: null }, at);
       this.#omitted('request', ({ history }) => history.cleared({ state: UNSET, server: first.log.server, at: first.at }, null));
     }
+  }
+
+  recreationBegan(at: PacketPosition): void {
+    this.#isBeingRecreated = true;
+    this.#deleted(at);
+  }
+
+  recreationEnded(at: PacketPosition): void {
+    this.#isBeingRecreated = false;
+    this.#deleted(at);
   }
 
   restored(record: LogRecord): void {

@@ -70,7 +70,10 @@ export class ConfigServers {
     for (const write of resource.writes) partOf(write.server).writes.push(write);
     for (const deletion of resource.deletions) partOf(deletion.server).deletions.push(deletion);
     for (const record of resource.records) partOf(record.log.server).records.push(record);
-    return parts.size === 1 ? new Map([...parts.keys()].map((cluster) => [cluster, resource])) : parts;
+    if (resource.recreations)
+      for (const [cluster, part] of parts)
+        part.recreations = resource.recreations.filter(({ server }) => this.clusterOf(server) === cluster);
+    return parts.size === 1 && !resource.recreations ? new Map([...parts.keys()].map((cluster) => [cluster, resource])) : parts;
   }
 }
 

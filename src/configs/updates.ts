@@ -1,8 +1,9 @@
-import { indexed, type NonEmpty } from '../base/collections.ts';
-import { compareTimes, elapsed, isAfter } from '../origin/instants.ts';
+import { countWhile, indexed, type NonEmpty } from '../base/collections.ts';
+import { compareTimes, elapsed, isAfter, leastElapsed } from '../origin/instants.ts';
+import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DELETE_TOPICS } from '../protocol/schema/api-keys.ts';
-import { type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS, writtenAt } from './facts.ts';
+import { type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS, type Recreation, writtenAt } from './facts.ts';
 import { afterEdit, agree, type ConfigValue, stored, UNKNOWN } from './values.ts';
 import { isAccepted, isCreation, mayBeApplied } from './writes.ts';
 
@@ -39,6 +40,21 @@ export function topicEventsOf(resource: ConfigResource): Update[] {
   return updatesOf(resource)
     .filter(({ write, records }) => records.length > 0 || (write !== null && isAccepted(write)))
     .filter(({ kind }, index) => kind === 'deletion' || (kind === 'creation' && index > 0));
+}
+
+/** The recreations of a topic that only its new id shows, without a request or a record. */
+export function unseenRecreations(resource: ConfigResource): Recreation[] {
+  if (resource.recreations === undefined) return [];
+  const events = updatesOf(resource).filter(({ kind }) => kind !== 'alteration');
+  return resource.recreations.filter(({ first, last }) => {
+    const count = countWhile(events, ({ at }) => !(leastElapsed(last, at) > 0));
+    // A broker lists a deleted topic until it learns of the deletion.
+    return !events
+      .slice(Math.max(0, count - 2), count)
+      .some(({ kind, at, write }) =>
+        kind === 'deletion' ? !(elapsed(at, first) > PROPAGATION_MILLIS) : isAfter(write?.last ?? at, first),
+      );
+  });
 }
 
 /** The time to show for an update: that of its request, or else of its first record. */

@@ -59,10 +59,10 @@ export class Cluster {
   readonly limits = new Limits();
   readonly directory = new ServerDirectory(this.limits);
   readonly brokers = new Brokers(this.limits);
-  readonly configs = new Configs(this.limits, this.brokers);
   readonly clients = new Clients(this.limits);
   readonly profiles = new Profiles(this.limits);
   readonly topics = new Topics(this.limits, this.brokers);
+  readonly configs = new Configs(this.limits, this.brokers, this.topics);
   readonly servers = new Servers(this.limits, this.brokers);
   readonly confirmations = new Confirmations(this.limits);
   readonly connections = new Connections(this.limits);

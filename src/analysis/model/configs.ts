@@ -1,3 +1,4 @@
+import { indexed } from '../../base/collections.ts';
 import { ConfigSets } from '../../configs/config-set.ts';
 import {
   type ConfigChange,
@@ -16,12 +17,14 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
-import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
-import { BROKER } from '../../protocol/schema/enums.ts';
+import { CREATE_TOPICS, DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
+import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { originText } from './clients.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
+import type { Topics } from './topics.ts';
+
 
 /** Each store has its own limits, so that a UI which describes all topics can't displace a config change. */
 type Store = 'described resources' | 'alterations and metadata records';
@@ -38,6 +41,7 @@ export class Configs {
   readonly sets = new ConfigSets((bytes, text) => this.#reserve('described resources', bytes, text));
   readonly #limits: Limits;
   readonly #brokers: Brokers;
+  readonly #topics: Topics;
   readonly #resources = new Map<number, Map<string, ConfigResource>>();
   readonly #writes = new Set<ConfigWrite>();
   readonly #logs = new Map<string | null, MetadataLog & { readonly known: Set<number | string> }>();
@@ -49,10 +53,13 @@ export class Configs {
   };
   #priority: Priority = 'context';
   #history: ConfigHistory | null = null;
+  /** How many changes of topic ids were known when the history was derived. */
+  #idChangeCount = 0;
 
-  constructor(limits: Limits, brokers: Brokers) {
+  constructor(limits: Limits, brokers: Brokers, topics: Topics) {
     this.#limits = limits;
     this.#brokers = brokers;
+    this.#topics = topics;
   }
 
   /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */
@@ -203,7 +210,8 @@ export class Configs {
 
   /** Derived from the facts so far, and cached until the next fact is added. */
   get history(): ConfigHistory {
-    if (this.#history !== null) return this.#history;
+    if (this.#history !== null && this.#idChangeCount === this.#topics.idChanges.size) return this.#history;
+    this.#noteRecreations();
     const resources = [...this.resources()];
     for (const { descriptions, writes, deletions } of this.#brokers.clusterIds.size > 1 ? resources : [])
       for (const fact of [...descriptions, ...writes, ...deletions])
@@ -221,6 +229,19 @@ export class Configs {
   valueAt({ type, name }: Resource, key: string, at?: PacketPosition, server?: Server): DatedValue | null {
     const resource = this.get(type, name, server);
     return resource === undefined ? null : this.history.valueAt(resource, key, at ?? null, server);
+  }
+
+  #noteRecreations(): void {
+    const { idChanges } = this.#topics;
+    this.#idChangeCount = idChanges.size;
+    for (const [name, changes] of indexed(idChanges.values(), ({ topic }) => topic)) {
+      const resource = this.get(TOPIC, name);
+      if (resource === undefined) continue;
+      // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
+      resource.recreations = changes
+        .filter(({ from, to, isRefuted }) => !isRefuted && from.apiKey !== CREATE_TOPICS && this.#brokers.isOneCluster(from.server, to.server))
+        .map(({ from, to }) => ({ first: from.last, last: to.last, server: to.server }));
+    }
   }
 
   #ensure({ type, name }: Resource, store: Store): ConfigResource | null {

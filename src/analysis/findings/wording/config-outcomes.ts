@@ -6,7 +6,7 @@ import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { isLevelInDoubt, isMissing, type Outcome, outcomesOf } from '../../inference/configs/outcomes.ts';
+import { isLevelInDoubt, isMissing, mayBeOfOldTopic, type Outcome, outcomesOf } from '../../inference/configs/outcomes.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
@@ -28,8 +28,8 @@ export function laterAuthors(changes: readonly ConfigChange[]) {
     .flatMap(({ next }) => next?.by?.client ?? []);
 }
 
-function isReplaced({ next }: ConfigChange): boolean {
-  return next !== null && next.op !== 'CREATE';
+function isReplaced({ next, isUnordered }: ConfigChange): boolean {
+  return next !== null && next.op !== 'CREATE' && !isUnordered;
 }
 
 /** `client "oncall" undid the change 12 s later`, for the first change that another one replaced. */
@@ -56,7 +56,13 @@ function heldSentence(changes: readonly ConfigChange[], shouldNameAuthor: boolea
 export function endSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
   const all = outcomesOf(cluster, changes).filter(({ last }) => !isMissing(last, cluster) && !isLevelInDoubt(last, cluster));
   const [deleted, existing] = [all.filter(({ deletedAt }) => deletedAt !== null), all.filter(({ deletedAt }) => deletedAt === null)];
-  return [existing.length > 0 && valuesAtEnd(cluster, existing), deletionSentence(deleted)];
+  const known = existing.filter(({ last }) => !last.isUnordered && !mayBeOfOldTopic(last, cluster));
+  return [
+    known.length > 0 && valuesAtEnd(cluster, known),
+    existing.some(({ last }) => last.isUnordered) &&
+      message`two captures have different writes within seconds, and their clocks may differ, so it is unknown which write was the last`,
+    deletionSentence(deleted),
+  ];
 }
 
 function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {

@@ -159,7 +159,7 @@ export function isHarmful(change: ConfigChange, cluster: Cluster): boolean {
 /** Two clients that undo each other's change only once may have coordinated that. */
 const MIN_CONFLICTING_CHANGES = 4;
 
-/** Series of changes in which two clients alternate, and at least one of them restores its own value. */
+/** Series of changes in which two clients alternate, and at least one of them restores its own value. A new topic ends a series. */
 export const conflictingWrites = derived((cluster): Changes[] => {
   const found: Changes[] = [];
   const visited = new Set<ConfigChange>();
@@ -167,7 +167,7 @@ export const conflictingWrites = derived((cluster): Changes[] => {
   for (const first of alterations(cluster)) {
     if (first.by === null || first.next === null || visited.has(first)) continue;
     const series: [ConfigChange, ...ConfigChange[]] = [first];
-    for (let next: ConfigChange | null = first.next; next?.by; next = next.next) {
+    for (let next: ConfigChange | null = first.next; next?.by && next.op !== 'CREATE' && !next.isUnordered; next = next.next) {
       if (senderOf(next) === senderOf(series.at(-1)) || (series.length > 1 && senderOf(next) !== senderOf(series.at(-2)))) break;
       series.push(next);
     }

@@ -76,6 +76,12 @@ export function isLevelInDoubt({ resource, key, to, at, server }: ConfigChange, 
   return loggers !== undefined && mayFollowAncestor(loggers, { key, value: to.value, at }, THE_END);
 }
 
+/** Whether the topic got a new id after the last sign of a change, which may therefore have ended with the old topic. */
+export function mayBeOfOldTopic({ resource, op, notAfter, shownAt, server }: ConfigChange, { configs }: Cluster): boolean {
+  const recreation = configs.get(resource.type, resource.name, server)?.recreations?.at(-1);
+  return recreation !== undefined && op !== 'CREATE' && isAfter(recreation.last, shownAt ?? notAfter);
+}
+
 /** Whether all these configs are as they were before, at the end of the capture. */
 export function areRestored(cluster: Cluster, changes: readonly ConfigChange[]): boolean {
   return outcomesOf(cluster, changes).every(({ isRestored }) => isRestored);
