@@ -22,9 +22,8 @@ import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { originText } from './clients.ts';
-import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 import type { Topics } from './topics.ts';
-
+import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
 /** Each store has its own limits, so that a UI which describes all topics can't displace a config change. */
 type Store = 'described resources' | 'alterations and metadata records';
@@ -239,7 +238,9 @@ export class Configs {
       if (resource === undefined) continue;
       // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
       resource.recreations = changes
-        .filter(({ from, to, isRefuted }) => !isRefuted && from.apiKey !== CREATE_TOPICS && this.#brokers.isOneCluster(from.server, to.server))
+        .filter(
+          ({ from, to, isRefuted }) => !isRefuted && from.apiKey !== CREATE_TOPICS && this.#brokers.isOneCluster(from.server, to.server),
+        )
         .map(({ from, to }) => ({ first: from.last, last: to.last, server: to.server }));
     }
   }

@@ -1,0 +1,89 @@
+import test from 'ava';
+import { summary, timeline } from '../../../src/index.ts';
+import { alter, captureOf, describe, metadata, type ScriptedExchange } from '../lab.ts';
+import { create } from './topic-lab.ts';
+
+const [SET, OWN, DEFAULT] = [0, 1, 5];
+const KEY = 'flush.ms';
+
+const nodes = metadata(
+  0,
+  [1, 2].map((id) => [id, `10.0.0.${id}`, 9092]),
+);
+const broker = (id: number, ...script: readonly ScriptedExchange[]) => ({
+  client: `10.0.0.9:4000${id}`,
+  server: `10.0.0.${id}:9092`,
+  script: [nodes, ...script],
+});
+const read = (at: number, value: string, source = OWN) => describe(at, 'topic:orders', [{ key: KEY, value, source }]);
+const write = (at: number, value: string) => alter(at, 'topic:orders', [[KEY, SET, value]]);
+const listed = (at: number, id: 'A' | 'B'): ScriptedExchange => ({
+  ...nodes,
+  at,
+  response: {
+    ...nodes.response,
+    topics: [
+      { errorCode: 0, name: 'orders', topicId: `Q${id.repeat(20)}A`, isInternal: false, partitions: [], topicAuthorizedOperations: 0 },
+    ],
+  },
+});
+
+/** Each script is in a capture of its own, taken at another broker. */
+async function statementsOn(...scripts: readonly ScriptedExchange[][]) {
+  const captures = scripts.map((script, index) => captureOf(broker(index + 1, ...script)));
+  const history = (await timeline(captures)).flatMap((row) =>
+    row.type === 'history' ? `${row.from.value ?? '?'} -> ${row.to.value ?? '?'} ${row.effect}` : [],
+  );
+  const findings = (await summary(captures)).filter((row) => row.type === 'finding');
+  return { history, codes: findings.map(({ code }) => code), text: findings.map(({ text }) => text).join(' ') };
+}
+
+test('creating a topic again does not count as overwriting its config', async (t) => {
+  const codesWith = async (reset: (at: number) => ScriptedExchange) => {
+    const other = (at: number) => ({ ...reset(at), clientId: 'operator' });
+    return (await statementsOn([write(1, '1'), other(2), write(3, '2'), other(4)])).codes;
+  };
+  t.true((await codesWith((at) => write(at, '9'))).includes('change-undone'));
+  t.false((await codesWith((at) => create(at, {}))).includes('change-undone'));
+});
+
+for (const [title, oldIdAt] of [
+  ['before', 3],
+  ['after', 0.5],
+] as const) {
+  test(`a write ${title} the last sign of a topic's former id is not contradicted by the new topic`, async (t) => {
+    const script = (id: 'A' | 'B') =>
+      [read(1, '9', DEFAULT), write(2, '1'), listed(oldIdAt, 'A'), listed(20, id), read(30, '9', DEFAULT)].sort(
+        (one, other) => one.at - other.at,
+      );
+    t.deepEqual((await statementsOn(script('A'))).history, ['9 -> 1 not-applied']);
+    const { history, codes } = await statementsOn(script('B'));
+    t.deepEqual(history, ['9 -> 1 changed', '1 -> 9 changed']);
+    t.false(codes.includes('change-without-effect'));
+  });
+}
+
+test('a value is not said to hold at the end if the topic got a new id since', async (t) => {
+  t.regex((await statementsOn([write(2, '1'), listed(3, 'A'), listed(20, 'A')])).text, /at its end/);
+  t.notRegex((await statementsOn([write(2, '1'), listed(3, 'A'), listed(20, 'B')])).text, /at its end/);
+});
+
+test('writes in two captures are ordered by time only if they are further apart than the clocks may be', async (t) => {
+  const first = [read(1, '9'), write(10, '1')];
+  t.deepEqual((await statementsOn(first, [write(16, '2')])).history, ['9 -> 1 changed', '1 -> 2 changed']);
+  const { history, text } = await statementsOn(first, [write(14, '2')]);
+  t.deepEqual(history, ['? -> 1 unknown', '? -> 2 unknown']);
+  t.regex(text, /unknown which write was the last/);
+  t.notRegex(text, /overwr|at its end|At the end/);
+});
+
+test('the write after unordered writes has no known old value', async (t) => {
+  const { history } = await statementsOn([write(10, '1'), write(40, '3')], [write(14, '2')]);
+  t.is(history.at(-1), '? -> 3 unknown');
+});
+
+test('a later response shows which of two unordered writes was the last', async (t) => {
+  const { history, codes } = await statementsOn([write(10, '1'), read(90, '1'), write(99, '3')], [write(14, '2')]);
+  t.deepEqual(history, ['? -> 2 unknown', '? -> 1 unknown', '1 -> 3 changed']);
+  t.false(codes.includes('change-without-effect'));
+});
