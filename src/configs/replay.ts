@@ -1,4 +1,4 @@
-import { compareTimes } from '../origin/instants.ts';
+import { compareTimes, leastElapsed } from '../origin/instants.ts';
 import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { BROKER, BROKER_LOGGER } from '../protocol/schema/enums.ts';
@@ -107,8 +107,9 @@ class Replayer {
   readonly #listings = { begun: 0, ended: 0 };
   /** For keys that haven't appeared yet: the last request that replaced all keys, and the last description of all keys, in order of time. */
   readonly #omissions = new Map<'request' | 'description', (state: KeyState, key: string) => void>();
-  /** The topic is deleted and created again at some point of the current time span, so each write may be to the old topic. */
+  /** The topic is deleted and created again at some point of the current time span. */
   #isBeingRecreated = false;
+  #lastDeletion: ConfigWrite | null = null;
 
   constructor(resource: ConfigResource, keys: ReadonlySet<string>, servers: ConfigServers) {
     this.#resource = resource;
@@ -127,6 +128,7 @@ class Replayer {
   updated(update: Update, next: Update | undefined): void {
     const { kind, write, records, at } = update;
     if (kind === 'deletion') {
+      this.#lastDeletion = write;
       if (next?.kind !== 'creation') this.#deleted(timeOf(update));
       return;
     }
@@ -134,12 +136,18 @@ class Replayer {
     const recorded = new Set(records.map(({ key }) => key));
     if (write !== null) {
       this.#written(write, recorded);
-      if (this.#isBeingRecreated) this.#deleted(write.last);
+      if (kind === 'alteration' && records.length === 0 && this.#mayBeToOldTopic(write)) this.#deleted(write.last);
     } else if (kind === 'creation') {
       const [first] = records;
       for (const key of [...this.#overridden]) if (!recorded.has(key)) this.#logged(key, { ...first, key, value: null }, at);
       this.#omitted('request', ({ history }) => history.cleared({ state: UNSET, server: first.log.server, at: first.at }, null));
     }
+  }
+
+  /** Whether a write may have come before a deletion whose time is uncertain, or is by the clock of another capture. */
+  #mayBeToOldTopic({ first }: ConfigWrite): boolean {
+    const deleted = this.#lastDeletion?.last;
+    return this.#isBeingRecreated || (deleted !== undefined && deleted.capture !== first.capture && leastElapsed(deleted, first) <= 0);
   }
 
   recreationBegan(at: PacketPosition): void {

@@ -87,3 +87,21 @@ test('a later response shows which of two unordered writes was the last', async 
   t.deepEqual(history, ['? -> 2 unknown', '? -> 1 unknown', '1 -> 3 changed']);
   t.false(codes.includes('change-without-effect'));
 });
+
+test('a write may precede a deletion that another capture has a moment earlier', async (t) => {
+  const deletion: ScriptedExchange = {
+    api: 20,
+    version: 4,
+    at: 8,
+    request: { topicNames: ['orders'], timeoutMs: 1000 },
+    response: { throttleTimeMs: 0, responses: [{ name: 'orders', errorCode: 0 }] },
+  };
+  const codesWith = async (writtenAt: number) =>
+    (await statementsOn([read(1, '9', DEFAULT), write(writtenAt, '1'), read(90, '9', DEFAULT)], [deletion, create(8.1, {})])).codes;
+  t.true((await codesWith(20)).includes('change-without-effect'));
+  t.false((await codesWith(10)).includes('change-without-effect'));
+});
+
+test('a response in another capture may show a write before its request', async (t) => {
+  t.deepEqual((await statementsOn([write(20, '1')], [read(1, '9'), read(17, '1')])).history, ['9 -> 1 changed']);
+});

@@ -4,7 +4,7 @@ import { THE_END } from '../../../configs/level.ts';
 import { mayFollowAncestor } from '../../../configs/loggers.ts';
 import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
+import { elapsed, isAfter, leastElapsed } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
@@ -79,7 +79,7 @@ export function isLevelInDoubt({ resource, key, to, at, server }: ConfigChange, 
 /** Whether the topic got a new id after the last sign of a change, which may therefore have ended with the old topic. */
 export function mayBeOfOldTopic({ resource, op, notAfter, shownAt, server }: ConfigChange, { configs }: Cluster): boolean {
   const recreation = configs.get(resource.type, resource.name, server)?.recreations?.at(-1);
-  return recreation !== undefined && op !== 'CREATE' && isAfter(recreation.last, shownAt ?? notAfter);
+  return recreation !== undefined && op !== 'CREATE' && leastElapsed(recreation.last, shownAt ?? notAfter) < 0;
 }
 
 /** Whether all these configs are as they were before, at the end of the capture. */
