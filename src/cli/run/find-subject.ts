@@ -15,7 +15,7 @@ import { isUnreadable } from './run-answer.ts';
 
 /** The filter for a subject that the user named. An IP address stands for the clients on that host, and `cart-*` for a service. */
 export function filterFor(kind: SubjectKind, name: string): FilterOptions {
-  if (kind === 'client' && /[*?]/.test(name)) return { clientId: name };
+  if (kind === 'client' && /[-_.:@][*?]/.test(name)) return { clientId: name };
   return kind === 'client' && isIP(name) !== 0 ? { client: name } : subjectFilter(kind, name);
 }
 
