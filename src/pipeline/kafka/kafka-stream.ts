@@ -41,6 +41,10 @@ const reports: Record<SegmentAnomaly | GapCause, { code: DiagnosticCode; message
   'damaged-copy': { code: 'tcp-checksum', message: () => 'a segment with a wrong checksum is not used' },
   late: { code: 'tcp-dropped', message: (bytes) => `${counted(bytes, 'byte')} came too late to be reassembled` },
   'missing-beginning': { code: 'tcp-gap', message: (bytes) => `${counted(bytes, 'byte')} missing before the first captured byte` },
+  'earlier-start': {
+    code: 'frames-skipped',
+    message: (bytes) => `${counted(bytes, 'byte')} skipped that precede the other capture's start`,
+  },
   stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${counted(bytes, 'byte')} with an impossible sequence number` },
 };
 
@@ -365,6 +369,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       ...(side === null ? {} : { side }),
       streamOffset: this.#streamOffset(direction),
       bytes,
+      ...(what === 'earlier-start' ? { atEdge: true } : {}),
     });
   }
 }

@@ -140,6 +140,7 @@ export class Connection {
     if ((flags & TcpFlag.ack) !== 0) this.#recordAck(segment, seq, direction, half, other);
     half.sawSeq(seq, seqAdd(seq, payloadLength));
     if (this.lifetime.isUndecided) this.lifetime.review(segment, direction, half, other);
+    if (packet.hasOtherTap && half.isBeforeBeginning(seq)) this.#skipEarlierStart(direction, seq, packet);
     if (payloadLength === 0 && half.isBeforeBeginning(seq)) this.#beginEarlier(direction, seq, half.base, packet);
     if (payloadLength > 0 || (flags & TcpFlag.fin) !== 0) this.#place(segment, seq, 'data', direction);
   }
@@ -190,6 +191,13 @@ export class Connection {
     half.base = first;
     half.rememberGap(first, until);
     this.#report(direction, 'missing-beginning', seqDiff(until, first), position);
+  }
+
+  /** Two capture points begin at different times, and the clock of the earlier one may be ahead. Its first bytes are then no loss. */
+  #skipEarlierStart(direction: Direction, first: number, position: PacketPosition): void {
+    const half = this.half(direction);
+    this.#report(direction, 'earlier-start', seqDiff(half.base, first), position);
+    half.base = first;
   }
 
   #recordAck(segment: Segment, seq: number, direction: Direction, half: HalfStream, other: HalfStream): void {

@@ -99,6 +99,8 @@ export type SegmentAnomaly =
   | 'late'
   /** It shows, too late, that the stream began before the first delivered byte. The bytes in between are missing. */
   | 'missing-beginning'
+  /** It precedes the first delivered byte, and is from a capture point that began earlier but whose clock is ahead. */
+  | 'earlier-start'
   /** Its sequence number lies beyond any window, or after the FIN. */
   | 'stray';
 

@@ -1,9 +1,11 @@
 import test from 'ava';
 import { summary } from '../../../src/index.ts';
+import { readPackets } from '../../helpers/dissect-packets.ts';
+import { pcapFile } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import type { ScriptedConnection } from '../lab.ts';
-import { captureOf } from '../lab.ts';
+import { apiVersions, captureOf } from '../lab.ts';
 
 // Kafka 4.1 and real clients on Linux hosts, with a router between them that has the fault.
 const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
@@ -109,4 +111,20 @@ test('refused handshakes last until the latest one, whichever host made it', asy
   });
   const rows = await summary(captureOf(refused(2), refused(60)), { filter: { since: '+30s', client: '10.0.0.60' } });
   t.regex(rows.find((row) => row.type === 'finding')?.text ?? '', /^TLS failed on 2 connections from several hosts to /);
+});
+
+test('a capture that began earlier, but whose clock is ahead, does not make the other one incomplete', async (t) => {
+  const script = Array.from({ length: 8 }, (_, at) => ({ ...apiVersions(at, 'kgo', 'v1'), correlationId: at }));
+  const packets = await readPackets(captureOf({ script, closedBy: null }));
+  const from = (first: number, ahead: number) =>
+    pcapFile(
+      packets
+        .slice(first)
+        .map(({ bytes, start, end, seconds, nanos }) => ({ bytes: bytes.subarray(start, end), seconds: seconds + ahead, nanos })),
+    );
+  const rows = await summary([from(7, 0), from(3, 3)]);
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'finding' ? row.code : [])),
+    ['clock-offset'],
+  );
 });
