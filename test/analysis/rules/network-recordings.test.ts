@@ -5,7 +5,7 @@ import { pcapFile } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import type { ScriptedConnection } from '../lab.ts';
-import { apiVersions, captureOf } from '../lab.ts';
+import { captureOf, metadata } from '../lab.ts';
 
 // Kafka 4.1 and real clients on Linux hosts, with a router between them that has the fault.
 const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
@@ -114,7 +114,7 @@ test('refused handshakes last until the latest one, whichever host made it', asy
 });
 
 test('a capture that began earlier, but whose clock is ahead, does not make the other one incomplete', async (t) => {
-  const script = Array.from({ length: 8 }, (_, at) => ({ ...apiVersions(at, 'kgo', 'v1'), correlationId: at }));
+  const script = Array.from({ length: 8 }, (_, at) => ({ ...metadata(at, [[1, '10.0.0.1', 9092]]), correlationId: at }));
   const packets = await readPackets(captureOf({ script, closedBy: null }));
   const from = (first: number, ahead: number) =>
     pcapFile(
