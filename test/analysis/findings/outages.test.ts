@@ -1,4 +1,5 @@
 import test from 'ava';
+import { summary } from '../../../src/index.ts';
 import { readPackets } from '../../helpers/dissect-packets.ts';
 import { type CapturedPacket, pcapFile } from '../../helpers/packets.ts';
 import { scriptedPackets } from '../../helpers/tcp-script.ts';
@@ -50,6 +51,17 @@ test('a freeze begins at the last response of any listener, not at a waiting lon
     length: 1,
     0: { code: 'broker-unresponsive', firstTime: timeAt(10.001), lastTime: timeAt(18) },
   });
+});
+
+test('a freeze that ends 5 s later by the clock of a second capture is one finding', async (t) => {
+  const waiting = (port: number, script: ScriptedExchange[]) => connectionFrom('app', script, { client: `10.0.0.9:${port}` });
+  const behind = [1, 2].map((n) => waiting(40_000 + n, [read(5), read(6, 14)]));
+  const ahead = [3, 4].map((n) => waiting(40_000 + n, [read(10), read(11, 14)]));
+  const found = await summary([captureOf(monitor, ...behind), captureOf(...ahead)]);
+  t.deepEqual(
+    found.flatMap((row) => (row.type === 'finding' && row.code === 'broker-unresponsive' ? row.title : [])),
+    ['No response came from broker 1 for 15 s'],
+  );
 });
 
 test("a killed broker's listeners share one finding and one lane", async (t) => {

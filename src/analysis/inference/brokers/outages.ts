@@ -1,6 +1,6 @@
 import { indexed, interned, lastWhere } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
+import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
 import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -147,6 +147,7 @@ function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
       if (!kept.has(other) || !isOneBroker(sign, other) || !mayBeOneCluster(cluster, other.seenAt, seenAt)) return false;
       // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
       if (kind === 'unresponsive' && other.kind !== kind) return elapsed(sign.first, startOf(other)) < SILENCE_MILLIS;
+      if (isSameFreezeByOtherClock(sign, other)) return true;
       return (kind === 'unresponsive') === (other.kind === 'unresponsive') && !other.servers.includes(seenAt);
     };
     const margin = isProven ? SAME_OUTAGE_MILLIS : EARLY_MILLIS;
@@ -170,7 +171,16 @@ function isOneBroker({ nodeId, seenAt, stops }: Sign, outage: Outage): boolean {
   return !isOtherName || outage.nodeId !== null || stops.some(({ failed }) => failed.some(isNotAccepted));
 }
 
-function join(outage: Outage, { kind, seenAt, stops, first, lastResponse }: Sign): void {
+/** If the clocks of two captures differ, a freeze ends once in each, and the time between these ends looks like a second freeze. */
+function isSameFreezeByOtherClock({ kind, seenAt, back }: Sign, outage: Outage): boolean {
+  if (kind !== 'unresponsive' || outage.kind !== kind || !outage.servers.includes(seenAt)) return false;
+  return back !== null && outage.back !== null && isAfter(back, outage.back) && leastElapsed(outage.back, back) < SILENCE_MILLIS;
+}
+
+function join(outage: Outage, sign: Sign): void {
+  const { kind, seenAt, stops, first, back, lastResponse } = sign;
+  // The duration is right only if one clock gives both ends.
+  if (isSameFreezeByOtherClock(sign, outage) && back?.capture === outage.first.capture) outage.back = back;
   if (!outage.servers.includes(seenAt)) outage.servers.push(seenAt);
   outage.stops.push(...stops);
   if (kind === 'shutdown') [outage.kind, outage.first] = [kind, spanOf([outage.first, first]).first];
@@ -254,7 +264,8 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
   const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
   for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
     const isOwn = (each: Outage) => each.nodeId === nodeId && mayBeOneCluster(cluster, each.seenAt, lastFetch.server);
-    if (known.findLast(interval(lastFetch.last, lastFetch.last), isOwn)) continue;
+    const hadBegun = (each: Outage) => !(leastElapsed(lastFetch.last, each.first) > EARLY_MILLIS);
+    if (known.findLast(interval(lastFetch.last, to), (each) => isOwn(each) && hadBegun(each))) continue;
     if (!wouldShow(cluster, { server: lastFetch.server }, lastFetch.last, to)) continue;
     const connection = connectionOf(cluster, lastFetch);
     const hasClosed = connection?.endedBy === 'client' && elapsed(lastFetch.last, connection.ended) < EARLY_MILLIS;
