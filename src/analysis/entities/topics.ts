@@ -136,8 +136,10 @@ export function idChangesOf(cluster: Cluster) {
     const [one, other] = [brokerAt(cluster, from.server), brokerAt(cluster, to.server)];
     // Two clusters may have the same cluster id, such as the default of a container image. Their node ids then repeat on other hosts.
     const mayBeTwoClusters = one === other ? from.server.host !== to.server.host : !isOneCluster(cluster, from.server, to.server);
+    // Behind a load balancer for several clusters, an address doesn't tell which of them responded.
+    const isAddressShared = [from, to].some(({ server }) => (cluster.bootstraps.clustersAt.get(server)?.ids.length ?? 0) > 1);
     // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
-    if (isRefuted || mayBeTwoClusters || from.apiKey === CREATE_TOPICS) return [];
+    if (isRefuted || mayBeTwoClusters || isAddressShared || from.apiKey === CREATE_TOPICS) return [];
     return { topic: topicAt(cluster, topic, to.server), from, to };
   });
 }

@@ -41,6 +41,11 @@ test('the leader epochs of a topic that was created again start over', async (t)
   ]);
 });
 
+test('a topic with another id behind a load balancer for two clusters was not created again', async (t) => {
+  const codes = (await findingsIn('test/data/findings/load-balancer-for-two-clusters.pcap.gz')).map(({ code }) => code);
+  t.deepEqual(codes, ['address-shared']);
+});
+
 test('another leader in the same epoch is no move', async (t) => {
   t.deepEqual(await texts(connectionFrom('a', [ordersMetadata(0)]), connectionFrom('b', [ordersMetadata(5, { leaderId: 2 })])), []);
 });
