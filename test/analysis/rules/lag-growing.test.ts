@@ -58,3 +58,16 @@ test('the lag of a group is not added to that of its namesake in another cluster
     [195],
   );
 });
+
+for (const [perSecond, severity] of [
+  [1, 'notice'],
+  [5, 'problem'],
+] as const) {
+  test(`with Fetch responses 3 s late, a lag that grows by ${perSecond} a second is a ${severity}`, async (t) => {
+    const slow = everySecond(10, (n) => ({ ...reads(4 * n, 40 * n, 40, endAt(4 * n + 3)), takes: 3.5 }));
+    const connections = [writer, lagging((n) => n * perSecond), connectionOnPort('reader', 1, slow)];
+    const found = (await findingsIn(connections)).find(({ code }) => code === 'lag-growing');
+    t.is(found?.severity, severity);
+    t.is(found?.text.includes('late, which can account for this much lag'), severity === 'notice');
+  });
+}

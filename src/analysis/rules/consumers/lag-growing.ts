@@ -1,8 +1,10 @@
-import { grouped, groupedWithin, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { grouped, groupedWithin, indexed, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
-import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { Server } from '../../../origin/server.ts';
+import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
+import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Group } from '../../entities/groups.ts';
 import { committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
@@ -10,9 +12,10 @@ import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import { countClients } from '../../findings/harm.ts';
 import { aboutResource, type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { waitsByCause } from '../../inference/brokers/outages.ts';
 import { lagsOfReader } from '../../inference/consumers/readers.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import { byTime, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { growingShareLags } from './shared/share-lag.ts';
@@ -29,6 +32,8 @@ const BUFFERED_POLLS = 2;
 const DOMINANT_SHARE = 0.8;
 /** A consumer has caught up once no more than this share of its highest lag is left. */
 const CAUGHT_UP_SHARE = 0.2;
+/** The responses that a consumer waits for between two measurements of its lag. */
+const POLL_APIS = apiKeysOf('Fetch', 'OffsetCommit');
 
 /** The lag of one group, or of one consumer, in one topic. */
 interface TopicLag {
@@ -75,7 +80,7 @@ export const lagGrowing: Rule = {
     for (const measure of [byCommits, byFetches])
       for (const topicLag of measure(cluster)) {
         const growth = detectGrowth(topicLag);
-        if (growth !== null) yield describe(topicLag, growth);
+        if (growth !== null) yield describe(cluster, topicLag, growth);
       }
     yield* growingShareLags(cluster);
   },
@@ -206,7 +211,30 @@ function dominantPartition({ partitions, from, peak }: Growth): Partition | unde
   return partitions.find(({ at }) => at(peak.time) - at(from.time) > DOMINANT_SHARE * (peak.value - from.value))?.log?.partition;
 }
 
-function describe({ origins, topic, group }: TopicLag, growth: Growth): Finding {
+/** The late responses to consumers that no outage explains. */
+const slowPolls = derived((cluster) =>
+  indexed(
+    [...waitsByCause(cluster)]
+      .flatMap(([cause, all]) => (cause instanceof Server ? all : []))
+      .filter(({ outcome, origin }) => outcome === 'late' && POLL_APIS.has(origin.apiKey)),
+    ({ origin }) => origin.client,
+  ),
+);
+
+/**
+ * The longest delay of a response to these consumers around the peak, if it can account for the growth; otherwise null. Records that are
+ * written while a response is late add to the lag, however fast the consumer is.
+ */
+function delayBehind(cluster: Cluster, origins: readonly Origin[], { from, peak, produced }: Growth): number | null {
+  const recent = [...new Set(origins.map(({ client }) => client))]
+    .flatMap((client) => slowPolls(cluster).get(client) ?? [])
+    .filter(({ origin }) => Math.abs(secondsOf(origin.last) - peak.time) * 1000 <= RECOVERY_MILLIS);
+  const millis = maxOf(recent, (wait) => wait.millis);
+  const growthMillis = ((peak.value - from.value) / produced) * (peak.time - from.time) * 1000;
+  return growthMillis <= BUFFERED_POLLS * millis ? millis : null;
+}
+
+function describe(cluster: Cluster, { origins, topic, group }: TopicLag, growth: Growth): Finding {
   const partitionCount = topic.partitionCount ?? 0;
   const [origin] = origins;
   const { partitions, from, peak, end, latest, produced } = growth;
@@ -215,6 +243,7 @@ function describe({ origins, topic, group }: TopicLag, growth: Growth): Finding 
   const clients = origins.map(({ client }) => client);
   const dominant = dominantPartition(growth);
   const millis = (peak.time - from.time) * 1000;
+  const delay = isRecovering ? null : delayBehind(cluster, origins, growth);
 
   const who = shortName({ origin, group });
   const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
@@ -229,6 +258,7 @@ function describe({ origins, topic, group }: TopicLag, growth: Growth): Finding 
     text: [
       message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
       message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.counted(produced, 'record')}`,
+      delay !== null && message`responses to its requests came up to ${say.duration(delay)} late, which can account for this much lag`,
       partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
       end && message`${recovery(end)} ${say.duration((end.time - peak.time) * 1000)} later`,
       (end ? !isRecovering : isRecovering) && message`the lag has since ${end ? 'risen' : 'fallen'} to ${say.number(latest.value)}`,
@@ -243,7 +273,7 @@ function describe({ origins, topic, group }: TopicLag, growth: Growth): Finding 
       group === null
         ? { view: 'lines', apis: [FETCH], clients }
         : { view: 'traffic', rows: 'lag', resource: group, asOf: isRecovering ? instantAt(peak.time) : null },
-    harm: isRecovering ? null : { kind: 'blocked', clients: countClients(origins), millis, effect: title },
+    harm: isRecovering || delay !== null ? null : { kind: 'blocked', clients: countClients(origins), millis, effect: title },
     subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [dominant]), topic],
   };
 }
