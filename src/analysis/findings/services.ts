@@ -87,6 +87,14 @@ export function serviceCell(cluster: Cluster, { clients, name }: Service<unknown
   return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));
 }
 
+/** A service's name in a statement about its reads, where the topic that it writes to would be taken for the one that it reads. */
+export function readerName(cluster: Cluster, { clients, name }: Service<unknown>): Message {
+  const [first] = clients;
+  if (workOf(cluster, first)?.kind !== 'topic') return name;
+  const hasOtherHosts = clients.some(({ host }) => host !== first.host);
+  return message`${serviceName(clients, knownIds(cluster))}${hasOtherHosts ? message`, such as ${say.host(first.host)}` : ''}`;
+}
+
 const serviceKeys = derived(() => new Map<Client, string>());
 const allClients = derived(({ clients }) => [...clients.all()]);
 export const knownIds = derived((cluster) => new KnownIds(allClients(cluster)));

@@ -2,10 +2,10 @@ import { indexed, type NonEmpty, sumOf } from '../../base/collections.ts';
 import type { LoadMeasure, LoadRow } from '../../contract/load-row.ts';
 import { type Message, message, messageText, withMessages } from '../../contract/message.ts';
 import type { Client } from '../../origin/origin.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import * as say from '../findings/say.ts';
-import { byService, type Service } from '../findings/services.ts';
+import { byService, readerName, type Service } from '../findings/services.ts';
 import type { ClientLoad } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import { hostText } from './host-text.ts';
@@ -42,7 +42,8 @@ export function loadRows({ cluster, filteredCounts }: Scope): LoadRow[] {
         .filter((part) => part.amount > 0);
       const parts = own.toSorted((one, other) => other.amount - one.amount) as NonEmpty<Part>;
       // Only the instances that used the API are named.
-      const name = message`${byService(cluster, own, ({ client }) => client)[0]?.name ?? []}${mainInstance(parts, amount)}`;
+      const [users] = byService(cluster, parts, ({ client }) => client) as NonEmpty<Service<Part>>;
+      const name = message`${apiKey === FETCH ? readerName(cluster, users) : users.name}${mainInstance(parts, amount)}`;
       const row: LoadRow = {
         type: 'load',
         measure,

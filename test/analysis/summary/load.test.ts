@@ -45,6 +45,12 @@ test('load rows have the shares of services, with the exact ids of their clients
   t.like(largest(rows, 'newConnections'), { service: '"report"', apiName: null, requests: null, amount: 3, share: 1 });
 });
 
+test('a share of Fetch names no topic that the service writes to', async (t) => {
+  const records = { 'orders-0': { highWatermark: 500, records: [batch(500)] } };
+  const readers = [1, 2].map((n) => connectionFrom('sarama', [write(0.5, 'stock'), fetch(1, {}, records)], running(n)));
+  t.like(largest(await loadOf(readers), 'responseBytes'), { apiName: 'Fetch', service: '"sarama" on 2 hosts, such as 10.0.1.1' });
+});
+
 test('the load of clients and replication add up to the totals of the APIs', async (t) => {
   const rows = await summary(captureOf(...busy));
   for (const measure of ['requests', 'requestBytes', 'responseBytes'] as const) {
