@@ -130,8 +130,24 @@ export function byServiceKey<Item>(items: Iterable<Item>, idOf: (item: Item) => 
 export function serviceId(clients: Readonly<NonEmpty<ClientOnHost>>, known: KnownIds): Message {
   const ids = unique(clients, ({ id }) => id ?? '') as NonEmpty<string>;
   if (ids.length === 1) return ids[0] === '' ? plain('(no id)') : typed('client', ids[0]);
+  return [patternOf(ids, known)];
+}
+
+const idsOfPatterns = new WeakMap<object, NonEmpty<string>>();
+
+function patternOf(ids: NonEmpty<string>, known: KnownIds): Message[number] {
   const value = known.patternFor(ids);
-  return [{ kind: 'client', value, shown: /^[\w.:@*?-]+$/.test(value) ? value : JSON.stringify(value), isPattern: true }];
+  const pattern = { kind: 'client', value, shown: /^[\w.:@*?-]+$/.test(value) ? value : JSON.stringify(value), isPattern: true } as const;
+  idsOfPatterns.set(pattern, ids);
+  return pattern;
+}
+
+/** Narrows the patterns of a message that was worded among fewer ids, so that they select no other service among all `known` ids. */
+export function withPatternsAmong(words: Message, known: () => KnownIds): Message {
+  return words.map((part) => {
+    const ids = typeof part === 'string' ? undefined : idsOfPatterns.get(part);
+    return ids === undefined ? part : patternOf(ids, known());
+  });
 }
 
 /** Like {@link serviceId}, but a pattern is followed by the number of its instances: `clickstream-* (6 pods)`, `worker-* (3 instances)`. */

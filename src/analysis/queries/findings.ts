@@ -1,7 +1,8 @@
 import { argumentsOf, withCommand, withSuggestedPage } from '../../base/text/filter-words.ts';
 import { isSecurityRisk } from '../../contract/findings.ts';
-import { messageText, withMessages } from '../../contract/message.ts';
+import { type Message, messageText, withMessages } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
+import { withPatternsAmong } from '../../contract/service-name.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { PacketNames } from '../../origin/instants.ts';
 import { withCluster } from '../findings/clusters.ts';
@@ -9,6 +10,7 @@ import { fold, isFolded } from '../findings/fold.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
+import { knownIds } from '../findings/services.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import { derived } from '../model/cluster.ts';
 import { rules } from '../rules/index.ts';
@@ -59,7 +61,13 @@ export function foldedFindings(all: readonly Found[], scope: Scope, packets: Pac
 function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
   const { rule, finding, cause } = linked;
   const { count, first, last, harm } = finding;
-  const wording = render(linked);
+  const narrowed = (words: Message) => withPatternsAmong(words, () => knownIds(scope.cluster));
+  const rendered = render(linked);
+  const wording = {
+    title: narrowed(rendered.title),
+    text: narrowed(rendered.text),
+    routine: rendered.routine && narrowed(rendered.routine),
+  };
   const command = suggestion(finding, scope);
   const row: FindingRow = {
     type: 'finding',
