@@ -73,6 +73,12 @@ test('beside a problem, notices are cut to their titles before its symptoms are'
   t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n\n +All findings/);
 });
 
+test('a later cause loses its commands before its text', async (t) => {
+  const text = await screen('test/data/findings/frozen-after-a-reassignment.pcap.gz', 'summary');
+  t.notRegex(text, /✖ .* {2}\d\d:\d\d:\d\d/);
+  t.regex(text, /All findings: /);
+});
+
 test('the title of a stall names the one member that owns all its partitions', async (t) => {
   const fields = (n: number) => ({ baseOffset: 10 * n, records: [batch(10)] });
   const writes = range(90).map((n) => produce(n, { 'orders-0': fields(n), 'orders-1': fields(n) }));
@@ -87,4 +93,11 @@ test('the title of a stall names the one member that owns all its partitions', a
     (await findingsIn([connectionOnPort('writer', 9, writes), ...members])).find(({ code }) => code === 'consumer-stopped')?.title ?? '';
   t.regex(await titleWith(stuck, other), /in 2 partitions of client "stuck"$/);
   t.regex(await titleWith(stuck), /of topic "orders"$/);
+});
+
+test('a folded name in a finding selects no other service of the capture', async (t) => {
+  const pods = ['6r9qg', 'bbk97', 'x2x4z', 'wprgh'].map((suffix, n) => backlog(`cart-st2wdfsjm-${suffix}`, n + 1, 0));
+  const textWith = async (...others: ScriptedConnection[]) => (await findingsIn([monitor, ...pods, ...others]))[0]?.text ?? '';
+  t.regex(await textWith(), /clients cart-\* \(4 pods\)/);
+  t.regex(await textWith(connectionFrom('cart-api', [ordersMetadata(1)])), /clients cart-st2wdfsjm-\* \(4 pods\)/);
 });
