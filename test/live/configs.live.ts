@@ -9,7 +9,7 @@ import { frame, type ScriptedExchange } from '../analysis/lab.ts';
 import { faultsOf, isOmission } from '../configs/simulation/checker.ts';
 import { EMPTY_CLUSTER, type Read, type State, stateAfter, type Write } from '../configs/simulation/cluster.ts';
 import { BROKERS, brokersOf, isTopic, keysOf, RESOURCES } from '../configs/simulation/keys.ts';
-import { outputOf } from '../configs/simulation/output.ts';
+import { type Output, outputOf } from '../configs/simulation/output.ts';
 import { requestText, type Step, seedsFromEnvironment, seriesOf } from '../configs/simulation/series.ts';
 import { Truth } from '../configs/simulation/truth.ts';
 import { exchangeOf, METADATA } from '../configs/simulation/wire.ts';
@@ -77,7 +77,7 @@ for (const seed of seedsFromEnvironment() ?? SEEDS) {
 
     for (const twin of configTwins(series, connections, seed)) {
       const twinTruth = new Truth(twin.series);
-      const faults = faultsOf(twinTruth, await outputOf(...writeTwin(scratchFolder(t), 'series', twin)));
+      const faults = faultsOf(twinTruth, withNodeIds(await outputOf(...writeTwin(scratchFolder(t), 'series', twin))));
       t.deepEqual(
         faults.filter((fault) => !isOmission(fault)),
         [],
@@ -85,6 +85,15 @@ for (const seed of seedsFromEnvironment() ?? SEEDS) {
       );
     }
   });
+}
+
+/** A twin without the Metadata response names the brokers by their addresses. */
+function withNodeIds(output: Output): Output {
+  const named = <Row extends { readonly broker: string | null }>(row: Row): Row => ({
+    ...row,
+    broker: BROKERS.find((id) => row.broker?.endsWith(`:${ports.captured[id]}`))?.toString() ?? row.broker,
+  });
+  return { ...output, history: output.history.map(named), changes: output.changes.map(named) };
 }
 
 function hiddenStep(request: Write): Step {
