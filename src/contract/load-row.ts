@@ -43,8 +43,8 @@ export const LOAD_TITLE = 'Largest shares of the load';
 
 export const measureNames: Record<LoadMeasure, string> = {
   requests: 'requests',
-  requestBytes: 'bytes in',
-  responseBytes: 'bytes out',
+  requestBytes: 'request bytes',
+  responseBytes: 'response bytes',
   newConnections: 'new connections',
 };
 

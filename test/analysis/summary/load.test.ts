@@ -80,7 +80,7 @@ test('summary shows the shares of the load only for many clients', async (t) => 
     );
   const screen = await screenOf('many.pcap', busy);
   t.regex(screen, /Largest shares of the load {2}of 33 clients; not counted: replication, with [\d.]+ kB out\n/);
-  t.regex(screen, /bytes out +\d+ % +[\d.]+ kB {2}Metadata +"producer-1" .* mostly\s+10\.0\.1\.100\n/);
+  t.regex(screen, /response bytes +\d+ % +[\d.]+ kB {2}Metadata +"producer-1" .* mostly\s+10\.0\.1\.100\n/);
   t.notRegex(screen, /unusual ones first/);
   t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Largest shares/);
 });
@@ -88,7 +88,7 @@ test('summary shows the shares of the load only for many clients', async (t) => 
 test('the index, the page of a client and the report show a flood of Metadata requests', async (t) => {
   const path = scratchFile(t, 'a.pcap', captureOf(...busy));
   const { stdout: index } = await runCli(['describe', '-f', 'table', path]);
-  t.regex(index, /bytes out .* Metadata .* mostly 10\.0\.1\.100\n/);
+  t.regex(index, /response bytes .* Metadata .* mostly 10\.0\.1\.100\n/);
   t.regex(index, /producer-1 +10\.0\.1\.100 .* Metadata\n/);
   t.regex(index, /producer-1 +10\.0\.1\.101 .* wrote stock\n/);
   t.regex((await runCli(['describe', '-f', 'table', '--client', '10.0.1.100', path])).stdout, /Mainly sent 40 Metadata requests/);
@@ -100,6 +100,6 @@ test('--redact hides the names in the shares of the load', async (t) => {
   for (const format of ['ndjson', 'csv', 'table']) {
     const { stdout } = await runCli(['summary', '--rows', 'load', '-f', format, '--redact', path]);
     t.notRegex(stdout, /shop|producer-1|stock|report|10\.0\.1\./, format);
-    t.regex(stdout, /(responseBytes|bytes out).*Metadata/, format);
+    t.regex(stdout, /(responseBytes|response bytes).*Metadata/, format);
   }
 });

@@ -14,7 +14,7 @@ export function shareSection(scope: Scope): Section {
     LOAD_TITLE,
     rows,
     [
-      { heading: 'of all', of: ({ measure }) => plain(measureNames[measure]) },
+      { heading: 'load', of: ({ measure }) => plain(measureNames[measure]) },
       { heading: 'share', of: (row) => plain(shareText(row)), isNumber: true },
       { heading: 'amount', of: ({ measure, amount }) => plain(amountText(measure, amount)), isNumber: true },
       { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },
