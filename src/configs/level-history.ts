@@ -214,7 +214,7 @@ export class LevelHistory {
 
   /** Returns false if the report was ignored. */
   described(report: Report): boolean {
-    if (this.#deletedAt !== null) this.#describedAfterDeletion(report, this.#deletedAt);
+    if (this.#deletedAt !== null && !this.#showsRecentOverride(report)) this.#describedAfterDeletion(report, this.#deletedAt);
     if (this.#unordered.length > 0 && !this.#settleOrder(report)) return true;
     const latest = this.#changes.at(-1);
     // If no broker has ever listed an accepted value, they may be hiding it. Its absence then doesn't mean that it was deleted.
@@ -223,6 +223,10 @@ export class LevelHistory {
     const { report: before = null, applied = this.#forgotten } = this.#views.get(id) ?? {};
     if (latest !== undefined && applied < this.#changes.length && isUndecidable(report, latest) && !this.#isCorroborated(report, latest)) {
       this.#leaveUndecided(report, report.at);
+      return true;
+    }
+    if (this.#mayPrecedeCurrent(report)) {
+      this.#beginDoubt(report.at);
       return true;
     }
     const reached = this.#explain(report, before, applied);
@@ -239,6 +243,21 @@ export class LevelHistory {
   #describedAfterDeletion(report: Report, deletedAt: PacketPosition): void {
     if (!matches(this.state, report.state)) this.#add(this.state, deletedAt, report, 'described', null).op = 'CREATE';
     else if (elapsed(deletedAt, report.at) >= PROPAGATION_MILLIS) this.#deletedAt = null;
+  }
+
+  /** Whether a report has an override that was replaced a moment ago, as a lagging broker or a capture with another clock shows it. */
+  #showsRecentOverride({ state, at }: Report): boolean {
+    const recent = this.#changes.slice(-LOOK_BACK);
+    const isJustReplaced = (index: number) => leastElapsed(recent[index + 1]?.notAfter ?? at, at) < PROPAGATION_MILLIS;
+    return state.isSet === true && recent.slice(0, -1).some(({ to }, index) => isJustReplaced(index) && matches(to, state));
+  }
+
+  /** Whether a report differs from another broker's in another capture, and only their clocks say which of the two is older. */
+  #mayPrecedeCurrent({ state, server, at }: Report): boolean {
+    const [current, latest] = [this.#current, this.#changes.at(-1)];
+    if (current === null || current.at.capture === at.capture || (latest !== undefined && !isOnlyDescribed(latest))) return false;
+    const isOtherBroker = this.#servers.of(current.server).id !== this.#servers.of(server).id;
+    return isOtherBroker && leastElapsed(current.at, at) <= 0 && !matches(current.state, state);
   }
 
   #leaveUndecided(report: Report, since: PacketPosition): void {

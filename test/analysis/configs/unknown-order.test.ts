@@ -105,3 +105,14 @@ test('a write may precede a deletion that another capture has a moment earlier',
 test('a response in another capture may show a write before its request', async (t) => {
   t.deepEqual((await statementsOn([write(20, '1')], [read(1, '9'), read(17, '1')])).history, ['9 -> 1 changed']);
 });
+
+test('two brokers in two captures show a change only if their responses are further apart than the clocks may be', async (t) => {
+  t.deepEqual((await statementsOn([read(10, '1')], [read(16, '2')])).history, ['1 -> 2 changed']);
+  t.deepEqual((await statementsOn([read(10, '1')], [read(13, '2')])).history, []);
+  t.deepEqual((await statementsOn([read(10, '1')], [read(13, '2'), read(30, '2')])).history, ['1 -> 2 changed']);
+});
+
+test('a late response with the previous override is not taken for one of the new topic', async (t) => {
+  const { history } = await statementsOn([listed(1, 'A'), write(2, '1'), write(20, '2'), read(21, '1'), listed(40, 'B')]);
+  t.deepEqual(history, ['? -> 1 unknown', '? -> 2 unknown']);
+});
