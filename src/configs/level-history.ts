@@ -255,7 +255,7 @@ export class LevelHistory {
   /** Whether a report differs from another broker's in another capture, and only their clocks say which of the two is older. */
   #mayPrecedeCurrent({ state, server, at }: Report): boolean {
     const [current, latest] = [this.#current, this.#changes.at(-1)];
-    if (current === null || current.at.capture === at.capture || (latest !== undefined && !isOnlyDescribed(latest))) return false;
+    if (current === null || current.at.capture === at.capture || (latest !== undefined && matches(latest.from, state))) return false;
     const isOtherBroker = this.#servers.of(current.server).id !== this.#servers.of(server).id;
     return isOtherBroker && leastElapsed(current.at, at) <= 0 && !matches(current.state, state);
   }

@@ -116,3 +116,10 @@ test('a late response with the previous override is not taken for one of the new
   const { history } = await statementsOn([listed(1, 'A'), write(2, '1'), write(20, '2'), read(21, '1'), listed(40, 'B')]);
   t.deepEqual(history, ['? -> 1 unknown', '? -> 2 unknown']);
 });
+
+test('an unknown value that another capture shows just after a write may be from before it', async (t) => {
+  t.deepEqual((await statementsOn([write(1, '1'), write(40, '3'), read(41, '3')], [read(43, '2')])).history, [
+    '? -> 1 unknown',
+    '1 -> 3 changed',
+  ]);
+});
