@@ -25,7 +25,7 @@ interface Source {
 interface Match extends Source {
   readonly record: LogRecord;
   /** How long after the response the record was written. Negative if that was before the request, and 0 if in between. */
-  readonly offsetMillis: number;
+  readonly gapMillis: number;
 }
 
 /** How many of the nearest requests are considered for a record. */
@@ -68,8 +68,8 @@ function candidatesIn({ writes, deletions, records }: ConfigResource, servers: C
   const candidatesFor = (record: LogRecord) =>
     sourcesOf(record)
       .filter(({ write }) => servers.clusterOf(write.server) === servers.clusterOf(record.log.server) && !wasFetchedBefore(record, write))
-      .map(({ write, edit }) => ({ write, edit, record, offsetMillis: offsetBetween(write, record) }))
-      .filter(({ offsetMillis }) => Math.abs(offsetMillis) <= MAX_LAG_MILLIS)
+      .map(({ write, edit }) => ({ write, edit, record, gapMillis: gapBetween(write, record) }))
+      .filter(({ gapMillis }) => Math.abs(gapMillis) <= MAX_LAG_MILLIS)
       .sort(byDistance)
       .slice(0, MAX_CANDIDATES);
   return records.flatMap((record) => (record.offset === null ? [] : candidatesFor(record))).sort(byDistance);
@@ -96,7 +96,7 @@ function wasFetchedBefore({ fetch }: LogRecord, { server, forwardedIn }: ConfigW
 }
 
 /** The record's own timestamp counts too: {@link writtenAt} is too late if the capture has no record that was fetched at once. */
-function offsetBetween({ first, last }: ConfigWrite, record: LogRecord): number {
+function gapBetween({ first, last }: ConfigWrite, record: LogRecord): number {
   const [estimated = 0, stated = 0] = [writtenAt(record), record.at].map(
     (at) => Math.min(elapsed(first, at), 0) + Math.max(elapsed(last, at), 0) || 0,
   );
@@ -104,7 +104,7 @@ function offsetBetween({ first, last }: ConfigWrite, record: LogRecord): number 
 }
 
 function byDistance(one: Match, other: Match): number {
-  return Math.abs(one.offsetMillis) - Math.abs(other.offsetMillis);
+  return Math.abs(one.gapMillis) - Math.abs(other.gapMillis);
 }
 
 /** Takes the candidates in order, except those whose record or edit is already taken. */
@@ -121,17 +121,17 @@ function nearestPairs(candidates: readonly Match[]): Match[] {
 }
 
 /**
- * A request that is far from a record may only have repeated the value, after a request outside the capture had set it. So a large offset
- * is believed only if another request has the same, which shows that two clocks differ by that much.
+ * A request that is far from a record may only have repeated the value, after a request outside the capture had set it. So a long gap in time
+ * is accepted only if another request has the same gap, which shows that two clocks differ by that much.
  */
 function plausibilityAmong(pairs: readonly Match[]): (match: Match) => boolean {
-  const sorted = pairs.toSorted((one, other) => one.offsetMillis - other.offsetMillis);
-  return ({ write, offsetMillis }) => {
-    if (Math.abs(offsetMillis) <= MAX_RECORD_DISTANCE_MILLIS) return true;
-    const start = countWhile(sorted, (other) => other.offsetMillis < offsetMillis - JITTER_MILLIS);
+  const sorted = pairs.toSorted((one, other) => one.gapMillis - other.gapMillis);
+  return ({ write, gapMillis }) => {
+    if (Math.abs(gapMillis) <= MAX_RECORD_DISTANCE_MILLIS) return true;
+    const start = countWhile(sorted, (other) => other.gapMillis < gapMillis - JITTER_MILLIS);
     return sorted
       .slice(start, start + LOOK_BACK)
-      .some((other) => other.offsetMillis <= offsetMillis + JITTER_MILLIS && compareTimes(other.write.first, write.first) !== 0);
+      .some((other) => other.gapMillis <= gapMillis + JITTER_MILLIS && compareTimes(other.write.first, write.first) !== 0);
   };
 }
 

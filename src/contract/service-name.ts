@@ -142,7 +142,7 @@ function patternOf(ids: NonEmpty<string>, known: KnownIds): Message[number] {
   return pattern;
 }
 
-/** Narrows the patterns of a message that was worded among fewer ids, so that they select no other service among all `known` ids. */
+/** The patterns in a text were chosen for only its own clients. This narrows them, so that they select no other service among all `known` ids. */
 export function withPatternsAmong(words: Message, known: () => KnownIds): Message {
   return words.map((part) => {
     const ids = typeof part === 'string' ? undefined : idsOfPatterns.get(part);

@@ -118,7 +118,7 @@ function subjectKey({ groups, topics, brokers, servers, clients, hosts }: About)
   ]);
 }
 
-/** Causes that follow each other, such as the stops of a rolling restart, keep their own times and symptoms. They must begin together. */
+/** Findings with symptoms are folded only if they begin together, so that the stops of a rolling restart stay separate. */
 function periodOf({ finding: { first, last }, symptoms }: Linked) {
   return symptoms.length > 0 ? interval(first, first, 0, EARLY_MILLIS) : interval(first, last, 0, RECOVERY_MILLIS);
 }

@@ -82,7 +82,7 @@ function brokerCoverage(
   return { text: message`${text}${unlessUnidentified(facts)}`, isComplete: false };
 }
 
-const onlyFromPeers = (whom: Message) => message`the requests of clients to ${whom} are not in it, only those from another broker's host`;
+const onlyFromPeers = (whom: Message) => message`of the requests to ${whom}, it has only those from another broker's host`;
 
 /** A capture on one broker's host has that host's requests to the other brokers, but not those of their clients. */
 function isSeenOnlyFromPeers(facts: PageFacts, broker: Broker): boolean {
