@@ -56,12 +56,21 @@ function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
   const verdicts = truncations.map((each) => ({ ...each, topic: topicAfter(cluster, truncated, each) }));
   const newest = maxOf(leadership.ranges, ({ maxTimestamp }) => maxTimestamp);
   const retries = nearby
-    .filter((each) => !each.isFetched || isLater(each, leadership))
+    .filter((each) => !each.isKnownFromFetches || isLater(each, leadership))
     .flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newest));
   const acknowledgedBy = brokerAt(cluster, leadership.first.server);
   return leadership.ranges.flatMap((range): Loss | [] => {
     const verdict = verdicts.find((each) => isCutOff(range, each));
-    if (verdict === undefined || verdict.topic === 'new' || isAbandoned(range) || retries.some((each) => isRetry(each, range))) return [];
+    // A mock broker may give every batch the same offset, so a single batch needs a cause.
+    const isInconclusive = verdict?.topic === 'unknown' && leadership.batchCount === 1;
+    if (
+      verdict === undefined ||
+      verdict.topic === 'new' ||
+      isInconclusive ||
+      isAbandoned(range) ||
+      retries.some((each) => isRetry(each, range))
+    )
+      return [];
     const { proof, offset: truncatedAt } = verdict;
     const { origin, acks } = range;
     const firstOffset = firstCutOffset(range, truncatedAt);
@@ -76,8 +85,7 @@ function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
 /** Whether the log that went on after a truncation is of the same topic, or of a new one with its name. */
 function topicAfter(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): 'same' | 'new' | 'unknown' {
   if (isSameTopic(cluster, truncated, truncation)) return 'same';
-  // A server that only imitates a broker may give every batch the same offset.
-  return truncated.leadership.batchCount === 1 || isNewTopic(cluster, truncated, truncation) ? 'new' : 'unknown';
+  return isNewTopic(cluster, truncated, truncation) ? 'new' : 'unknown';
 }
 
 /**
@@ -119,7 +127,7 @@ function lacksBytes({ capture }: Cluster): boolean {
 /** Whether something explains the truncation, other than a topic that was created again. */
 function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): boolean {
   const { offset, proof, former, successor } = truncation;
-  if (successor === null) return proof.apiKey === FETCH || keepsItsId(truncated);
+  if (successor === null) return proof.apiKey === FETCH || keepsItsId(cluster, truncated, proof);
   // The epochs of a new topic begin at 0 again.
   const formerEpoch = Math.max(former.epoch, former.listedEpoch);
   const isLaterEpoch = (epoch: number) => truncated.leadership.topicId !== null && formerEpoch >= 0 && epoch > formerEpoch;
@@ -136,13 +144,13 @@ function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncatio
 }
 
 /**
- * OffsetForLeaderEpoch has only a topic's name, so its response may be about a new topic whose id the capture lacks. A later leader under
- * the same id rules that out.
+ * OffsetForLeaderEpoch has only a topic's name, so its response may be about a new topic whose id the capture lacks. That is ruled out
+ * if the old id was still in use afterwards, or if a complete capture lists a later epoch under it.
  */
-function keepsItsId({ partition: { topic, index }, leadership, nearby }: TruncatedLeadership): boolean {
+function keepsItsId(cluster: Cluster, { partition: { topic, index }, leadership, nearby }: TruncatedLeadership, proof: Origin): boolean {
   const { topicId, epoch } = leadership;
-  if (topicId === null || nearby.some((each) => each.topicId === topicId && isLater(each, leadership))) return true;
-  return topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
+  if (topicId === null || nearby.some((each) => each.topicId === topicId && isAfter(each.last.first, proof.first))) return true;
+  return !lacksBytes(cluster) && topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
 }
 
 /** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */

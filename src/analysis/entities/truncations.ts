@@ -29,7 +29,7 @@ export interface Truncation {
 export interface TruncatedLeadership {
   readonly partition: Partition;
   readonly leadership: Leadership;
-  /** First the reported end of its epoch, then the truncations by its successors in order. A record was removed by the first below it. */
+  /** First the reported end of its epoch, then the truncations by its successors in order. A record was removed by the first one at or below its offset. */
   readonly truncations: readonly Truncation[];
   /** The leaderships in which a retry may have written its records again, itself included. */
   readonly nearby: readonly Leadership[];
@@ -41,7 +41,7 @@ export const truncatedLeaderships = derived((cluster) => cluster.losses.historie
 
 function truncatedIn(cluster: Cluster, { topic, partition: index, leaderships }: LogHistory): TruncatedLeadership[] {
   const all = leaderships.flatMap((leadership, at) => {
-    if (leadership.isFetched) return [];
+    if (leadership.isKnownFromFetches) return [];
     const nearby = leaderships
       .slice(Math.max(0, at - NEARBY_LEADERSHIPS), at + NEARBY_LEADERSHIPS + 1)
       .filter(({ topicId }) => mayBeSameTopic(topicId, leadership.topicId));
@@ -76,7 +76,7 @@ function evidenceAgainst(leadership: Leadership, nearby: readonly Leadership[]):
 export function isLater(one: Leadership, other: Leadership): boolean {
   // With another capture's clock, a whole leadership may seem to come later, and so get the wrong epoch.
   if (one.maxTimestamp < other.minTimestamp) return false;
-  const isSameServer = one.first.server === other.first.server && !one.isFetched;
+  const isSameServer = one.first.server === other.first.server && !one.isKnownFromFetches;
   if (!isSameServer && one.epoch >= 0 && other.epoch >= 0 && one.epoch !== other.epoch) return one.epoch > other.epoch;
   return isAfter(one.first.first, other.first.first) && isAfter(one.last.first, other.last.first);
 }

@@ -40,7 +40,7 @@ export class Leadership {
   /** In the order of the responses, which is nearly that of the offsets. */
   ranges: OffsetRange[];
   batchCount = 1;
-  readonly isFetched: boolean;
+  readonly isKnownFromFetches: boolean;
   /** The first exchange, the one whose request was sent last, and the one with the highest offset. */
   readonly first: Origin;
   last: Origin;
@@ -64,7 +64,7 @@ export class Leadership {
 
   constructor(range: OffsetRange, topicId: string | null, epoch: number, listedEpoch: number) {
     this.ranges = [range];
-    this.isFetched = range.connection === null;
+    this.isKnownFromFetches = range.connection === null;
     this.first = range.origin;
     this.last = range.origin;
     this.highest = range.origin;

@@ -85,12 +85,13 @@ export class Losses extends PerClusterStore {
     const { leaderships } = log.history;
     const { origin, batches } = event;
     const latest = leaderships.at(-1);
-    if (latest?.first.server === origin.server && !latest.isFetched && latest.end === null) latest.served(batches);
+    if (latest?.first.server === origin.server && !latest.isKnownFromFetches && latest.end === null) latest.served(batches);
     let hasPredecessor = false;
     for (let i = Math.max(0, leaderships.length - NEARBY_LEADERSHIPS); i < leaderships.length; i++) {
-      const { isFetched, epoch, first, from, batchCount } = leaderships[i] as Leadership;
-      if (isFetched && epoch === batches.leaderEpoch && batchCount >= FETCHED_BATCHES && batches.firstOffset >= from) return false;
-      hasPredecessor ||= !isFetched && epoch < batches.leaderEpoch && first.server !== origin.server;
+      const { isKnownFromFetches, epoch, first, from, batchCount, topicId } = leaderships[i] as Leadership;
+      const isFull = isKnownFromFetches && epoch === batches.leaderEpoch && batchCount >= FETCHED_BATCHES && batches.firstOffset >= from;
+      if (isFull && mayBeSameTopic(topicId, this.#idOf(event))) return false;
+      hasPredecessor ||= !isKnownFromFetches && epoch < batches.leaderEpoch && first.server !== origin.server;
     }
     return hasPredecessor;
   }
@@ -103,7 +104,9 @@ export class Losses extends PerClusterStore {
       if (epoch <= 0) continue;
       // Beyond the high watermark, the response may come from a former leader.
       if (lastOffset >= event.highWatermark && this.#ownEpoch(event) === null) return;
-      const known = history.leaderships.slice(-NEARBY_LEADERSHIPS).find((each) => each.isFetched && each.epoch === epoch);
+      const known = history.leaderships
+        .slice(-NEARBY_LEADERSHIPS)
+        .find((each) => each.isKnownFromFetches && each.epoch === epoch && mayBeSameTopic(each.topicId, topicId));
       if (known === undefined) this.#push(history, new Leadership(fetchedRange(event, header), topicId, epoch, epoch));
       else if (lastOffset < known.from || (baseOffset >= known.to && known.batchCount < FETCHED_BATCHES))
         this.#add(known, fetchedRange(event, header));
@@ -116,7 +119,7 @@ export class Losses extends PerClusterStore {
     const leaderships = this.#logsLike(end).find(({ history }) => history)?.history?.leaderships ?? [];
     const topicId = this.#idOf(end);
     for (const each of leaderships.slice(-NEARBY_LEADERSHIPS)) {
-      if (each.isFetched || each.to <= endOffset || !mayBeSameTopic(each.topicId, topicId)) continue;
+      if (each.isKnownFromFetches || each.to <= endOffset || !mayBeSameTopic(each.topicId, topicId)) continue;
       const isCutOff =
         replicaId >= 0
           ? this.#isFollower(each.first.server, end) && isInFollowersLog(each, end)
@@ -241,7 +244,7 @@ export class Losses extends PerClusterStore {
 function currentAt({ leaderships }: LogHistory, server: Server): Leadership | undefined {
   for (let i = leaderships.length - 1; i >= 0 && i >= leaderships.length - NEARBY_LEADERSHIPS; i--) {
     const each = leaderships[i] as Leadership;
-    if (each.first.server === server && !each.isFetched) return each.end === null ? each : undefined;
+    if (each.first.server === server && !each.isKnownFromFetches) return each.end === null ? each : undefined;
   }
   return undefined;
 }

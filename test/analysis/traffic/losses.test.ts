@@ -4,7 +4,7 @@ import { MAX_ACKNOWLEDGED_BATCHES } from '../../../src/limits.ts';
 import { ordersMetadata } from '../cluster-lab.ts';
 import { range } from '../group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
-import { type BatchOptions, batch, fetch, produce, topicsOf } from '../traffic-lab.ts';
+import { type BatchOptions, batch, fetch, idOf, produce, topicsOf } from '../traffic-lab.ts';
 
 const NOW = 1_700_000_000_000;
 const NOT_LEADER = 6;
@@ -50,6 +50,13 @@ const safeWrites = [write(1, 100, ALL), write(2, 102, ALL), write(3, 104, ALL)];
 const listedWithoutEpoch = (time: number, state = {}) => at(3, { ...ordersMetadata(time, state), version: 5 });
 const idempotent = (created: number, producerId: number) => records(created, { producerId, sequence: 0 });
 const byHostName = at(2, ordersMetadata(5, { leaderId: 2, leaderEpoch: 1, host: 'kafka-N' }));
+
+/** Metadata after the topic was created again. */
+function recreated(time: number, state = {}): ScriptedConnection {
+  const listing = ordersMetadata(time, state);
+  const topics = ((listing.response?.['topics'] ?? []) as object[]).map((topic) => ({ ...topic, topicId: idOf('new orders') }));
+  return at(3, { ...listing, response: { ...listing.response, topics } });
+}
 
 async function lostIn(connections: readonly ScriptedConnection[], filter: FilterOptions = {}) {
   return (await traffic(captureOf(...connections), { filter })).flatMap((row) => (row.type === 'partition' ? row.recordsLost : []));
@@ -102,6 +109,15 @@ const cases: Record<string, [lost: number, ...ScriptedConnection[]]> = {
     4,
     at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
     at(2, epochEnds(102)),
+  ],
+  'the old and the new topic both have an epoch 1 that only consumers show': [
+    0,
+    ...failover,
+    at(2, read(7, records(6, { offset: 106 }))),
+    recreated(20),
+    at(1, write(21, 0)),
+    recreated(22, { leaderId: 2, leaderEpoch: 1 }),
+    at(2, read(23, records(22, { offset: 100 }))),
   ],
   'an epoch has ended, perhaps that of a new topic with the same name': [
     0,
