@@ -66,3 +66,8 @@ export const CLOCK_OFFSET_MILLIS = 5000;
 export function leastElapsed(from: PacketPosition, to: PacketPosition): number {
   return elapsed(from, to) - (from.capture === to.capture ? 0 : CLOCK_OFFSET_MILLIS);
 }
+
+/** Null if the packets are in different captures, and so close that the clocks don't show their order. */
+export function isLaterThan(one: PacketPosition, other: PacketPosition): boolean | null {
+  return leastElapsed(one, other) < 0 && leastElapsed(other, one) < 0 ? null : elapsed(other, one) > 0;
+}

@@ -205,7 +205,13 @@ export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap
   return interned(knownLogs(cluster), traffic, () => {
     const stored = [...traffic.topics()].flatMap(({ logs }) => itemsOf(logs));
     const logs = stored.map((log): PartitionLog => withPartition(cluster, log, log.server));
-    return merged(logs, ({ partition }) => partition, joinLogs);
+    const isAtLeader = ({ partition: { topic, index }, server }: PartitionLog) =>
+      cluster.brokers.nodeAt(server) === topic.stateOf(index)?.leader;
+    return merged(
+      logs,
+      ({ partition }) => partition,
+      (one, other) => joinLogs(one, other, isAtLeader),
+    );
   });
 }
 

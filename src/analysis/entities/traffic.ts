@@ -1,4 +1,4 @@
-import { isAfter } from '../../origin/instants.ts';
+import { isAfter, isLaterThan } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { compressionTypes } from '../../protocol/schema/enums.ts';
 import type { GroupOffset } from '../model/offsets.ts';
@@ -70,10 +70,14 @@ export function joinFlows<Item extends WithoutNames<Flow>>(one: Item, other: Ite
   };
 }
 
-export function joinLogs<Item extends WithoutNames<PartitionLog>>(one: Item, other: Item): Item {
-  const highWatermark = one.highWatermark.joined(other.highWatermark);
+/** Where the clocks of two captures don't show which offsets are later, those of the current leader are, or else the higher ones. */
+export function joinLogs<Item extends WithoutNames<PartitionLog>>(one: Item, other: Item, isAtLeader: (log: Item) => boolean): Item {
+  const prefersOne = (own: number | null, others: number | null) =>
+    isAtLeader(one) === isAtLeader(other) ? (own ?? 0) > (others ?? 0) : isAtLeader(one);
+  const highWatermark = one.highWatermark.joined(other.highWatermark, prefersOne(one.highWatermark.value, other.highWatermark.value));
   const latest = highWatermark.seen === one.highWatermark.seen ? one : other;
-  const start = one.logStartSeen === null || (other.logStartSeen !== null && isAfter(other.logStartSeen, one.logStartSeen)) ? other : one;
+  const hasLaterStart = one.logStartSeen && (other.logStartSeen === null || isLaterThan(one.logStartSeen, other.logStartSeen));
+  const start = one.logStartSeen && (hasLaterStart ?? prefersOne(one.logStartOffset, other.logStartOffset)) ? one : other;
   const writer = later(one.producer, other.producer) === one.producer ? one : other;
   return {
     ...latest,

@@ -1,6 +1,6 @@
 import type { Instant } from '../../contract/time.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
-import { leastElapsed } from '../../origin/instants.ts';
+import { isLaterThan } from '../../origin/instants.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of several 100,000 instances.
@@ -240,11 +240,9 @@ export class Gauge {
   }
 
   /** Merges two gauges that track the same offset, as seen by different sources. */
-  joined(other: Gauge): Gauge {
+  joined(other: Gauge, isLaterIfUnordered = (this.value ?? 0) > (other.value ?? 0)): Gauge {
     if (this.seen === null || other.seen === null) return this.seen === null ? other : this;
-    // Offsets grow, which shows the order where the clocks of two captures can't.
-    const isUnordered = leastElapsed(this.seen, other.seen) < 0 && leastElapsed(other.seen, this.seen) < 0;
-    const isLater = isUnordered ? (this.value ?? 0) > (other.value ?? 0) : secondsOf(this.seen) > secondsOf(other.seen);
+    const isLater = isLaterThan(this.seen, other.seen) ?? isLaterIfUnordered;
     const [earlier, later] = isLater ? [other, this] : [this, other];
     const both = new Gauge((this.#resolution.seconds < other.#resolution.seconds ? this : other).#resolution);
     const latest = { time: secondsOf(later.seen as PacketPosition), value: later.value as number };

@@ -1,6 +1,6 @@
 import type { TimestampType } from '../../contract/traffic-rows.ts';
 import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
-import { CLOCK_OFFSET_MILLIS, isAfter } from '../../origin/instants.ts';
+import { CLOCK_OFFSET_MILLIS, isAfter, leastElapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -338,7 +338,7 @@ function earliestSeconds(packet: PacketPosition, other: PacketPosition | null): 
 
 /** A response that had to wait may have an offset from before a deletion. */
 function noteLogStart(log: PartitionLog, { first }: Origin, offset: number): void {
-  if (offset < 0 || (offset < (log.logStartOffset ?? 0) && log.logStartSeen !== null && isAfter(log.logStartSeen, first))) return;
+  if (offset < 0 || (offset < (log.logStartOffset ?? 0) && log.logStartSeen !== null && leastElapsed(log.logStartSeen, first) < 0)) return;
   log.logStartOffset = offset;
   log.logStartSeen = first;
 }

@@ -2,7 +2,7 @@ import test from 'ava';
 import { sumOf } from '../../../src/base/collections.ts';
 import { dissect, type FilterOptions, type TrafficRow, traffic } from '../../../src/index.ts';
 import { recordBatch } from '../../helpers/record-batch.ts';
-import { exchange } from '../cluster-lab.ts';
+import { exchange, ordersMetadata } from '../cluster-lab.ts';
 import { captureOf, frame, metadata, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 import { batch, commit, fetch, idOf, legacyMessage, type Places, produce, topicNames, topicsOf } from '../traffic-lab.ts';
 
@@ -457,3 +457,12 @@ for (const [where, server] of [
     );
   });
 }
+
+test("where two captures' clocks don't order the offsets, those of the current leader count", async (t) => {
+  const atLeader = captureOf({ script: [ordersMetadata(0), { ...watermark(3, 11), correlationId: 1 }] });
+  const atFormerLeader = captureOf({ ...OTHER, script: [watermark(2 + 4, 71)] });
+  t.like(
+    (await traffic([atLeader, atFormerLeader])).filter((row) => row.type === 'partition'),
+    [{ highWatermark: 11 }],
+  );
+});
