@@ -112,5 +112,5 @@ export function captureFile(bytes: Uint8Array): string {
 }
 
 export function removeCaptures(): void {
-  for (const folder of folders) rmSync(folder, { recursive: true });
+  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
 }

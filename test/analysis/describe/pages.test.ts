@@ -201,9 +201,9 @@ test.serial("settings are compared with the defaults of the client's own library
     );
   t.deepEqual(await settings('apache-kafka-java', '4.1.0'), ['fetch.max.bytes', 'fetch.max.wait.ms', 'isolation.level']);
   t.deepEqual(await settings('librdkafka', '2.12.0'), ['fetch.max.bytes', 'fetch.wait.max.ms']);
-  t.deepEqual(await settings('sarama', 'v1.62.0'), ['fetch.max.bytes', 'fetch.max.wait.ms', 'isolation.level']);
+  t.deepEqual(await settings('sarama', 'v1.62.0'), ['isolation.level', 'fetch.max.bytes', 'fetch.max.wait.ms']);
   // The version may be the application's, so the default of 250 ms in sarama 1.30 can't be assumed.
-  t.deepEqual(await settings('sarama', 'v1.30.0'), ['fetch.max.bytes', 'fetch.max.wait.ms', 'isolation.level']);
+  t.deepEqual(await settings('sarama', 'v1.30.0'), ['isolation.level', 'fetch.max.bytes', 'fetch.max.wait.ms']);
 });
 
 test.serial('a close is shown with the wait before it and the wait that the Fetch allowed, unless the client just shut down', async (t) => {
