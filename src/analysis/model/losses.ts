@@ -120,6 +120,8 @@ export class Losses extends PerClusterStore {
     const topicId = this.#idOf(end);
     for (const each of leaderships.slice(-NEARBY_LEADERSHIPS)) {
       if (each.isKnownFromFetches || each.to <= endOffset || !mayBeSameTopic(each.topicId, topicId)) continue;
+      // A gap can delay a response until its leader has appended more.
+      if (each.first.server === origin.server && isAfter(each.last.first, origin.first)) continue;
       const isCutOff =
         replicaId >= 0
           ? this.#isFollower(each.first.server, end) && isInFollowersLog(each, end)

@@ -80,6 +80,8 @@ export const fetches: Reader = {
       for (const { partition, errorCode, leaderEpoch: epoch = -1, endOffset } of partitions) {
         if (errorCode !== 0 || endOffset < 0) continue;
         const [currentEpoch, followerEnd] = [currentEpochs.get(topic, partition) ?? -1, Number.POSITIVE_INFINITY];
+        // For its current epoch, a leader returns the log end of that moment (`LeaderEpochFileCache.endOffsetFor`).
+        if (epoch >= 0 && epoch === currentEpoch) continue;
         cluster.losses.epochEnded({ origin, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd });
       }
     }

@@ -32,8 +32,8 @@ const diverges = (replicaId: number, endOffset: number, asked = { fetchOffset: 1
   fetch(6, { 'orders-0': asked }, { 'orders-0': { divergingEpoch: { epoch: 0, endOffset } } }, { fields: { replicaId } });
 
 /** A consumer asks where epoch 1 ends. */
-function epochEnds(endOffset: number): ScriptedExchange {
-  const topics = topicsOf({ 'orders-0': { currentLeaderEpoch: 3, leaderEpoch: 1, endOffset } });
+function epochEnds(endOffset: number, currentLeaderEpoch = 3): ScriptedExchange {
+  const topics = topicsOf({ 'orders-0': { currentLeaderEpoch, leaderEpoch: 1, endOffset } });
   return { api: 23, version: 4, at: 7, request: { replicaId: -1, topics }, response: { throttleTimeMs: 0, topics } };
 }
 
@@ -118,6 +118,16 @@ const cases: Record<string, [lost: number, ...ScriptedConnection[]]> = {
     at(1, write(21, 0)),
     recreated(22, { leaderId: 2, leaderEpoch: 1 }),
     at(2, read(23, records(22, { offset: 100 }))),
+  ],
+  'the leader gives the end of its current epoch': [
+    0,
+    at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
+    at(2, epochEnds(102, 1)),
+  ],
+  'the leader gave the end of an epoch before it appended more': [
+    0,
+    at(1, ...safeWrites, read(4, records(3, { offset: 104 }))),
+    at(1, { ...epochEnds(102, -1), at: 1.5, takes: 5 }),
   ],
   'an epoch has ended, perhaps that of a new topic with the same name': [
     0,
