@@ -81,7 +81,11 @@ export function isWorthFolding(cluster: Cluster, count: number, most: number): b
 }
 
 /** A service's name for a cell of a table, without quotes. It leaves out a group or topic that the row has anyway. */
-export function serviceCell(cluster: Cluster, { clients, name }: Service<unknown>, ...stated: readonly (string | undefined)[]): Message {
+export function serviceCell(
+  cluster: Cluster,
+  { clients, name }: Pick<Service<unknown>, 'clients' | 'name'>,
+  ...stated: readonly (string | undefined)[]
+): Message {
   const work = workOf(cluster, clients[0]);
   const words = work !== null && stated.includes(work.name) ? serviceName(clients, knownIds(cluster)) : name;
   return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));

@@ -10,7 +10,7 @@ import { type Volume, volumeAt } from '../brokers.ts';
 import { configsOf, lastValuesOf } from './last-values.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, quantityColumn, quantityText } from './quantity.ts';
-import { ABNORMAL, type Column, name, numberRanges, size, table, topicName } from './table.ts';
+import { ABNORMAL, type Column, name, numberRanges, size, table, topicName, topRowsOf } from './table.ts';
 
 // What brokers lead, carry and store.
 
@@ -123,10 +123,11 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
   const logsOf = (topic: Topic) => byTopic.get(topic) ?? [];
   const bytesOf = (topic: Topic) =>
     sumOf(logsOf(topic), (log) => (log.bytesProduced ?? 0) + (log.bytesConsumed ?? 0) + (log.bytesReplicated ?? 0));
+  const topics = [...new Set([...byTopic.keys(), ...led.keys()])].sort((one, other) => bytesOf(other) - bytesOf(one));
   return table(
-    facts,
+    topRowsOf(facts, topics.length),
     'Topics',
-    [...new Set([...byTopic.keys(), ...led.keys()])].sort((one, other) => bytesOf(other) - bytesOf(one)),
+    topics,
     [
       { heading: 'topic', of: topicName, isName: true },
       {

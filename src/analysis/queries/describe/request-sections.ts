@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Client } from '../../../origin/origin.ts';
@@ -7,6 +7,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import type { Connection } from '../../entities/connections.ts';
 import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { byService, serviceCell } from '../../findings/services.ts';
 import { type ApiCounts, apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
@@ -14,7 +15,7 @@ import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
 import { connectionsLeftOpen } from './connection-section.ts';
 import type { PageFacts } from './page-facts.ts';
-import { ABNORMAL, type Column, millis, name, size, table, topicName } from './table.ts';
+import { ABNORMAL, type Column, millis, name, size, table, topicName, topRowsOf } from './table.ts';
 
 /** Every client sends these when it connects, so their interval says nothing. */
 const setupApis = apiKeysOf(
@@ -108,29 +109,56 @@ export function clientSection(
   const byClient = indexed(usages, ({ origin }) => origin.client);
   const usagesOf = (client: Client) => byClient.get(client) ?? [];
   const byOwner = indexed(connections ?? [], (each) => facts.clientOf(each));
-  const connectionsOf = (client: Client) => byOwner.get(client) ?? [];
   const flows = indexed(connections ? [] : facts.flows, ({ origin }) => origin.client);
-  const requestsOf = (client: Client) => sumOf(usagesOf(client), ({ requests }) => requests);
+  const rows = clientsOrServices(facts, clients, usagesOf).map((row) => {
+    const own = row.clients.flatMap(usagesOf);
+    const opened = row.clients.flatMap((client) => byOwner.get(client) ?? []);
+    return { ...row, own, opened, requests: sumOf(own, ({ requests }) => requests) };
+  });
   return table(
-    facts,
+    connections ? topRowsOf(facts, rows.length) : facts,
     'Clients',
-    clients.toSorted((one, other) => requestsOf(other) - requestsOf(one)),
+    rows.sort((one, other) => other.requests - one.requests),
     [
-      { heading: 'client', of: ({ id }) => (id ? name('client', id) : plain('(no id)')), isName: true },
-      { heading: 'host', of: ({ host }) => say.host(host), isName: true },
-      ...volumeColumns(usagesOf),
-      connections !== null && { heading: 'connections', of: (client) => connectionsOf(client).length },
-      connections !== null && {
-        heading: 'still open',
-        of: (client) => connectionsLeftOpen(facts, connectionsOf(client)).length,
-        isExtra: true,
+      { heading: 'client', of: ({ cell }) => cell(), isName: true },
+      { heading: 'host', of: ({ clients }) => hostsCell(clients), isName: true },
+      ...volumeColumns(({ own }: (typeof rows)[number]) => own),
+      connections !== null && { heading: 'connections', of: ({ opened }) => opened.length },
+      connections !== null && { heading: 'still open', of: ({ opened }) => connectionsLeftOpen(facts, opened).length, isExtra: true },
+      {
+        heading: 'main work',
+        of: ({ clients: [first], own }) => mainWork(flows.get(first)?.[0], own),
+        ...(connections && { isExtra: true }),
       },
-      { heading: 'main work', of: (client) => mainWork(flows.get(client)?.[0], usagesOf(client)), ...(connections && { isExtra: true }) },
     ],
-    {
-      weightOf: (client) => requestsOf(client) + connectionsOf(client).length,
-    },
+    { weightOf: ({ requests, opened }) => requests + opened.length },
   );
+}
+
+/** `10.0.0.9`, or `10.0.0.9 +3` for four hosts. */
+function hostsCell(clients: NonEmpty<Client>): Message {
+  const others = unique(clients, ({ host }) => host).length - 1;
+  return message`${say.host(clients[0].host)}${others > 0 ? message` +${say.number(others)}` : ''}`;
+}
+
+/** Each client by itself, or each service if the clients don't fit the table. An instance with another main API keeps its own row. */
+function clientsOrServices({ cluster, style }: PageFacts, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]) {
+  const single = (client: Client) => ({
+    clients: [client] as NonEmpty<Client>,
+    cell: () => (client.id ? name('client', client.id) : plain('(no id)')),
+  });
+  if (clients.length <= style.maxRows) return clients.map(single);
+  return grouped(clients, (client) => [outweighingApi(usagesOf(client))])
+    .flatMap((alike) => byService(cluster, alike, (client) => client))
+    .map((service) =>
+      service.clients.length === 1
+        ? single(service.clients[0])
+        : { clients: service.clients, cell: () => serviceCell(cluster, { clients: service.clients, name: service.id }) },
+    );
+}
+
+function outweighingApi(usages: readonly ApiUsage[]): number | undefined {
+  return apiOutweighingRecords(Array.from(indexed(usages, ({ origin }) => origin.apiKey).values(), apiCounts))?.apiKey;
 }
 
 /** Admin tools send this before their actual request. */
@@ -139,10 +167,10 @@ const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as
 
 /** An API that outweighs a client's records, or else its largest flow, or else the APIs that it used most often. */
 function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): Message | null {
-  const byApi = indexed(usages, ({ origin }) => origin.apiKey);
-  const main = apiOutweighingRecords(Array.from(byApi.values(), apiCounts));
-  if (main !== undefined) return say.api(main.apiKey);
+  const main = outweighingApi(usages);
+  if (main !== undefined) return say.api(main);
   if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
+  const byApi = indexed(usages, ({ origin }) => origin.apiKey);
   const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
   const all = [...byApi.keys()];
   const work = all.filter((apiKey) => !preparingApis.has(apiKey));

@@ -26,6 +26,8 @@ export interface Column<Item> {
 /** The weight of a row that shows something wrong. It is above any count of records or bytes. */
 export const ABNORMAL = 1e12;
 
+const TOP_ROWS = 8;
+
 interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
   readonly facts?: Sentences;
   /** A table that is too long keeps the rows of the most weight. Rows of {@link ABNORMAL} weight or more are listed first. */
@@ -74,6 +76,11 @@ export function table<Item>(
     facts: stated.slice(0, maxRows),
     prose,
   };
+}
+
+/** For a table of the largest items beside others on its page: if it has to be cut anyway, it keeps only a few rows. */
+export function topRowsOf({ style: { maxRows } }: { readonly style: Pick<PageStyle, 'maxRows'> }, count: number) {
+  return { style: { maxRows: count > maxRows ? Math.min(maxRows, TOP_ROWS) : maxRows } };
 }
 
 /** The `most` rows of the greatest weight: the abnormal ones first, and otherwise in the given order. */
