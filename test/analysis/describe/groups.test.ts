@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
+import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { commits, consumerConnection, everySecond, outOfRange, reads, writes } from '../consumer-lab.ts';
 import {
@@ -84,6 +85,15 @@ test.serial('a member that joined before the capture has the assignment of the l
   t.deepEqual(tableOf(await page(t, [...BILLING, '--until', '+1s'], ...connections), 'Members'), [
     { client: 'reader', 'at the end': 'member' },
   ]);
+});
+
+test.serial('--until leaves out a client that only later uses the id of a member', async (t) => {
+  const later = connectionOnPort('later', 7, heartbeat(30));
+  const file = scratchFile(t, 'a.pcap', captureOf(consumerConnection(join(0, 1), sync(0.1, 'member-1', [0]), heartbeat(1)), later));
+  for (const words of [[], ['-f', 'table', ...BILLING]]) {
+    t.regex((await runCli(['describe', ...words, file])).stdout, /later/);
+    t.notRegex((await runCli(['describe', ...words, '--until', '+5s', file])).stdout, /"later"|^ +later /m);
+  }
 });
 
 const listedToLeader = (topic: string) => {

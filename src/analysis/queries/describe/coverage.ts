@@ -114,7 +114,7 @@ export function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
   const { cluster, details, offsets } = facts;
   const named = [...details.coordinators.values()].filter((each) => groupAt(cluster, each.group, each.server) === group);
   const servers = [
-    ...facts.membersOf(group).map(({ origin, latest }) => (facts.hasHappened(latest.first) ? latest : origin).server),
+    ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
     ...offsets.flatMap((each) => (each.group === group ? ('server' in each ? each : each.origin).server : [])),
     facts.descriptionOf(group)?.origin.server ?? [],
   ].flat();

@@ -62,7 +62,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
   }
   if (hasKey) return;
   const members = subjects.groups.flatMap((group) => facts.membersOf(group));
-  for (const client of new Set([...subjects.clients, ...members.map(({ latest }) => latest.client)])) {
+  for (const client of new Set([...subjects.clients, ...members.map((member) => facts.requestOf(member).client)])) {
     const profile = cluster.profiles.of(client);
     if (profile) yield profileRow(cluster, profile, packets);
   }

@@ -13,7 +13,7 @@ import { withSharedId } from '../../inference/consumers/consumers.ts';
 import { commitsWithoutJoining } from '../../inference/consumers/reader-groups.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived } from '../../model/cluster.ts';
 import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -24,7 +24,7 @@ import { clientNames, name, numberRanges, table, topicName } from './table.ts';
 export function memberSection(facts: PageFacts, title: string, groups: readonly Group[]): Section {
   const { cluster } = facts;
   const members = groups.flatMap((group) => facts.membersOf(group));
-  const nameOf = memberNames(cluster, members);
+  const nameOf = memberNames(facts, members);
   const committing = new Set(facts.usages.flatMap(({ origin }) => (origin.apiKey === OFFSET_COMMIT ? origin.client : [])));
   const committers = commitsWithoutJoining(cluster).flatMap(({ group, origin: { client, first } }) =>
     groups.includes(group) && facts.hasHappened(first) && committing.has(client) && !isMemberOf(cluster, client, group) ? client : [],
@@ -101,13 +101,13 @@ export function joinedText(facts: PageFacts, { isNew, generation, origin }: Memb
 }
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
-export function memberNames(cluster: Cluster, members: readonly Member[]): (member: Member) => Message {
+export function memberNames(facts: PageFacts, members: readonly Member[]): (member: Member) => Message {
   const byId = indexed(members, ({ latest }) => latest.client.id);
   const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ latest }) => latest.endpoint).length]));
   const nameOf = clientNames(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
   return (member) => {
-    const { client, endpoint } = member.latest;
-    return withSharedId(cluster).has(member) && endpointCounts.get(client.id) !== 1
+    const { client, endpoint } = facts.requestOf(member);
+    return withSharedId(facts.cluster).has(member) && endpointCounts.get(client.id) !== 1
       ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}`
       : nameOf(client);
   };
@@ -173,7 +173,7 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
 /** Who took over an instance id, why members left, and what a Streams coordinator reported. */
 function memberSentences(facts: PageFacts, members: readonly Member[]): Message[] {
   const takeovers = members.flatMap(({ origin, latest, instanceId }) => {
-    if (instanceId === null || origin.client === latest.client) return [];
+    if (instanceId === null || origin.client === latest.client || !facts.hasHappened(latest.first)) return [];
     return [
       message`${say.clientOnHost(latest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(origin.client)}`,
     ];
@@ -202,7 +202,7 @@ export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Se
     ({ group, first, last }) => groups.includes(group) && facts.scope.overlaps(first, last),
   );
   const nameOf = memberNames(
-    facts.cluster,
+    facts,
     groups.flatMap((group) => facts.membersOf(group)),
   );
   const names = (members: readonly Member[]) => (members.length === 0 ? null : say.listed(members.map(nameOf)));

@@ -21,7 +21,7 @@ const NONE = plain('none seen');
 /** When each member last sent a heartbeat, a Fetch and a commit. A consumer that hangs still sends heartbeats, but neither of the others. */
 export function memberActivitySection(facts: PageFacts, group: Group): Section {
   const members = facts.membersOf(group);
-  const nameOf = memberNames(facts.cluster, members);
+  const nameOf = memberNames(facts, members);
   const rows = members.map((member) => {
     const { heartbeat = null, commit = null } = facts.details.activities.get(member) ?? {};
     return { member, heartbeat, commit, fetch: lastFetchOf(facts, member), silence: silenceText(facts, member) };

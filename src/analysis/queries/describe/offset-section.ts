@@ -168,7 +168,7 @@ interface Assignee {
 function assigneesOf(facts: PageFacts, group: Group): Assignee[] {
   return [
     ...facts.membersOf(group).map((member) => ({
-      client: member.latest.client,
+      client: facts.requestOf(member).client,
       known: facts.topicsOf(member),
       isGone: facts.isGone(member),
       isSilent: absenceOf(facts, member) !== null,

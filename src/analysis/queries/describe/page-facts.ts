@@ -2,7 +2,7 @@ import { indexed } from '../../../base/collections.ts';
 import { type Message, plain } from '../../../contract/message.ts';
 import { type Instant, isoTime } from '../../../contract/time.ts';
 import { elapsed } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client, Origin } from '../../../origin/origin.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
 import { currentDescription, describedTopicsOf, filledIn, type MemberTopics } from '../../entities/assignments.ts';
@@ -221,6 +221,11 @@ export class PageFacts {
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
     return membersOf(this.cluster, group).filter(({ origin, end }) => this.scope.overlaps(origin.first, end?.origin.last ?? null));
+  }
+
+  /** A request that shows a member's client and coordinator in the time window. Both may change later. */
+  requestOf({ origin, latest }: Member): Origin {
+    return this.hasHappened(latest.first) ? latest : origin;
   }
 
   /** The client that sent the first request on a connection; null if it carried none. */
