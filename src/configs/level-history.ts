@@ -1,5 +1,5 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import { CLOCK_OFFSET_MILLIS, elapsed, isAfter, leastElapsed } from '../origin/instants.ts';
+import { elapsed, isAfter, leastElapsed } from '../origin/instants.ts';
 import type { Server } from '../origin/server.ts';
 import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
@@ -100,15 +100,11 @@ export class LevelHistory {
   accepted(cause: Cause): void {
     const { edit, write } = cause;
     const result = afterEdit(this.#resource, edit, UNKNOWN);
-    const isOnOtherClock =
-      (result.value !== null || result.isSet === false) && this.#changes.at(-1)?.notAfter.capture !== write.first.capture;
-    const shown = isOnOtherClock ? this.#takeEarlyChange(result, write.first, CLOCK_OFFSET_MILLIS) : null;
     const rivals = this.#rivalsOf(write, result);
     const from = rivals.length > 0 ? UNKNOWN : this.#stateBefore(edit);
     const state = this.#keepsPlaceholder(edit, from) ? from : afterEdit(this.#resource, edit, from);
     const report = { state, server: write.server, at: write.last };
     const change = this.#add(from, write.first, report, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
-    if (shown !== null) [change.evidence, change.shownAt] = [change.evidence.concat('described'), shown.shownAt];
     if (rivals.length === 0) return;
     this.#unordered = [...rivals, change];
     for (const each of this.#unordered) [each.from, each.isUnordered] = [UNKNOWN, true];
@@ -183,7 +179,7 @@ export class LevelHistory {
     return isPlaceholder(value) && from.isSet === true && this.#changes.at(-1)?.edit?.value === value;
   }
 
-  /** Removes and returns the last change, if a response showed it at most `maxMillis` before its record or request. Their clocks may differ. */
+  /** Removes and returns the last change, if a response showed it at most `maxMillis` before its record. Their clocks may differ. */
   #takeEarlyChange(state: ConfigValue, time: PacketPosition, maxMillis: number): LevelChange | null {
     const latest = this.#changes.at(-1);
     if (!latest || !isOnlyDescribed(latest) || !matches(latest.to, state) || elapsed(latest.notAfter, time) > maxMillis) return null;
@@ -237,6 +233,15 @@ export class LevelHistory {
     if (isEarlyContradiction && !this.#isCorroborated(report, latest)) this.#leaveUndecided(report, latest.at);
     else if (matches(this.state, report.state)) this.#noteAgreement(report);
     return true;
+  }
+
+  /** A report of the last write's result, which another capture's clock puts before that write. It says nothing about the old state. */
+  describedEarly(report: Report): void {
+    const [previous, latest] = [this.#changes.at(-2), this.#changes.at(-1)];
+    if (this.#unconfirmedFor(report.state, report.at) !== null) this.described(report);
+    // `shownAt` dates a change, so it must not be before the previous one.
+    else if (latest?.shownAt === null && matches(latest.to, report.state) && !(previous && isAfter(previous.at, report.at)))
+      [latest.evidence, latest.shownAt] = [latest.evidence.concat('described'), report.at];
   }
 
   /** A broker may describe a topic for a moment after its deletion. Another state, or a later response, is of a new topic. */
@@ -349,6 +354,7 @@ export class LevelHistory {
     const oldest = this.#changes.slice(-LOOK_BACK).find(({ notAfter }) => !(elapsed(notAfter, at) >= PROPAGATION_MILLIS)) ?? latest;
     const isKnown = oldest.from.value !== null || oldest.from.isSet === false;
     if (!matches(oldest.from, state) || oldest.op === 'CREATE' || (isSettled && !isKnown)) return false;
+    if (oldest.isUnordered) return true;
     oldest.from = completed(oldest.from, state);
     // The result of APPEND and SUBTRACT follows from the old state.
     if (oldest === latest && latest.edit !== null && this.#current?.state === latest.to) {

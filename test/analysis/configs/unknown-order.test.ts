@@ -1,6 +1,8 @@
 import test from 'ava';
 import { summary, timeline } from '../../../src/index.ts';
+import { configRecord, topicRecord } from '../../helpers/record-batch.ts';
 import { alter, captureOf, describe, metadata, type ScriptedExchange } from '../lab.ts';
+import { fetched } from './metadata-log-lab.ts';
 import { create } from './topic-lab.ts';
 
 const [SET, OWN, DEFAULT] = [0, 1, 5];
@@ -104,6 +106,38 @@ test('a write may precede a deletion that another capture has a moment earlier',
 
 test('a response in another capture may show a write before its request', async (t) => {
   t.deepEqual((await statementsOn([write(20, '1')], [read(1, '9'), read(17, '1')])).history, ['9 -> 1 changed']);
+});
+
+test('a response that shows a write of another capture early is no change of its own, even with a write in between', async (t) => {
+  const { history } = await statementsOn([write(20, '1')], [read(1, '9'), read(17, '1'), write(18, '2')]);
+  t.deepEqual(history, ['? -> 2 unknown', '? -> 1 unknown']);
+});
+
+test('a response that shows a write of another capture early gives no old value', async (t) => {
+  t.deepEqual((await statementsOn([write(20, '1')], [read(18, '1')])).history, ['? -> 1 unknown']);
+  t.deepEqual((await statementsOn([write(20, '2')], [write(10, '1'), read(18, '2')])).history, ['? -> 1 unknown', '1 -> 2 changed']);
+});
+
+test('a response is no change of its own if the log of another capture puts its write after a recreation of the topic', async (t) => {
+  const TOPIC = 2;
+  const record = (value: string) => configRecord(TOPIC, 'orders', KEY, value);
+  const log = [
+    [1, topicRecord('orders', 1)],
+    [15, record('1')],
+    [16, topicRecord(null, 1)],
+    [16.5, topicRecord('orders', 2)],
+    [17, record('2')],
+  ] as const;
+  const { history } = await statementsOn(
+    [read(8, '9', DEFAULT), write(10, '1'), write(12, '2'), read(12.5, '2')],
+    log.map(([at, each], index) => fetched(at, 'raft', [index * 10, at, each])),
+  );
+  t.deepEqual(history, ['9 -> 1 changed', '1 -> 9 changed', '9 -> 2 changed']);
+});
+
+test('a response after unordered writes does not give them an old value', async (t) => {
+  const { history } = await statementsOn([write(10, '1'), write(17, '3'), read(18, '7')], [write(11, '2')]);
+  t.deepEqual(history, ['? -> 1 unknown', '? -> 2 unknown', '? -> 3 unknown']);
 });
 
 test('two brokers in two captures show a change only if their responses are further apart than the clocks may be', async (t) => {
