@@ -253,3 +253,11 @@ for (const [about, connections, expected] of isrExits) {
     );
   });
 }
+
+test('a follower that closes its connection because its leader shuts down has not stopped', async (t) => {
+  const leader = connectionFrom('app', [read(1), write(4.2, 6)], { closedBy: 'server', closedAt: 6 });
+  const observer = connectionFrom('ui', [ordersMetadata(0), ordersMetadata(20, { leaderId: 2, leaderEpoch: 1, isrNodes: [2] }), read(60)], {
+    server: '10.0.0.2:9092',
+  });
+  t.deepEqual(await outageTitles([observer, followingUntil4, leader]), ['Broker 1 handed over leaderships and stopped']);
+});

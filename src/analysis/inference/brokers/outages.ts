@@ -269,6 +269,9 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
     if (!wouldShow(cluster, { server: lastFetch.server }, lastFetch.last, to)) continue;
     const connection = connectionOf(cluster, lastFetch);
     const hasClosed = connection?.endedBy === 'client' && elapsed(lastFetch.last, connection.ended) < EARLY_MILLIS;
+    // A follower also closes its connection when that broker no longer leads any of its partitions.
+    const isLeader = (each: Outage) => brokerOf(cluster, each) === brokerAt(cluster, lastFetch.server);
+    if (hasClosed && known.findLast(interval(lastFetch.last, connection.ended, 0, EARLY_MILLIS), isLeader)) continue;
     const outage: Outage = {
       kind: hasClosed ? 'stopped' : 'unresponsive',
       nodeId,
