@@ -334,6 +334,7 @@ export class Topics extends PerClusterStore {
   #isStale(state: PartitionState, known: ListedState, source: 'controller' | 'broker'): boolean {
     if (state.leaderEpoch >= 0 && known.leaderEpoch >= 0 && state.leaderEpoch !== known.leaderEpoch)
       return state.leaderEpoch < known.leaderEpoch;
+    if (known.replicas.length === 0 && listing(state) === listing(known)) return false;
     // By one clock, neither the controller's decisions nor one broker's metadata go back.
     const isOneSource = source === 'controller' || (state.server === known.server && this.brokers.nodeAt(state.server) !== null);
     if (isOneSource && state.since.capture === known.since.capture) return false;

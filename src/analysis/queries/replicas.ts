@@ -6,6 +6,7 @@ import type { Origin } from '../../origin/origin.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { knownPartitions } from '../entities/replicas.ts';
 import { inPartition, logsOf, type Partition } from '../entities/topics.ts';
+import { lastReplacementOf } from '../inference/requests/replacements.ts';
 import type { LeaderLog, Reassignment, ReplicaDetails } from '../model/details/replicas.ts';
 import { SparseTimeHistogram } from '../model/percentiles.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -72,10 +73,12 @@ export class ReplicaQuery {
   of(partition: Partition): Replica[] {
     const { cluster, filteredCounts } = this.#scope;
     const { leader: leaderId, replicas, isr, stateTime } = this.#leaders.members(partition);
+    const createdAgain = lastReplacementOf(cluster, partition.topic)?.last;
     const seen = (this.#logs.get(partition) ?? [])
       .flatMap((log) =>
         Array.from(log.followers, ([nodeId, follower]) => ({ nodeId, follower, log, from: brokerAt(cluster, follower.origin.server) })),
       )
+      .filter(({ follower }) => createdAgain === undefined || !isAfter(createdAgain, follower.origin.last))
       .sort((one, other) => compareTimes(one.follower.origin.first, other.follower.origin.first));
     const leader = leaderId === null ? (seen.at(-1)?.from ?? null) : this.#leaders.leadingBroker(partition);
     const highWatermark = logsOf(cluster, filteredCounts.offsets.traffic).get(partition)?.highWatermark.value ?? -1;

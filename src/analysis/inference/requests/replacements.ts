@@ -39,6 +39,12 @@ export const replacements = derived((cluster): Replacement[] => {
 
 const byTopic = derived((cluster) => indexed(replacements(cluster), ({ topic }) => topic));
 
+export function lastReplacementOf(cluster: Cluster, topic: Topic): Replacement | undefined {
+  return byTopic(cluster)
+    .get(topic)
+    ?.reduce((one, other) => (isAfter(other.last, one.last) ? other : one));
+}
+
 /** The replacement of a topic that was under way at a time. */
 export function replacementAt(cluster: Cluster, topic: Topic, at: PacketPosition): Replacement | undefined {
   return byTopic(cluster)

@@ -1,0 +1,48 @@
+import test from 'ava';
+import { describe, traffic } from '../../../src/index.ts';
+import { connectionFrom, exchange, ordersMetadata } from '../cluster-lab.ts';
+import { captureOf, type ScriptedExchange } from '../lab.ts';
+import { batch, fetch, idOf, produce } from '../traffic-lab.ts';
+
+const write = (at: number) => produce(at, { 'orders-0': { records: [batch(1)] } });
+const atController = (...script: ScriptedExchange[]) => connectionFrom('1', script, { server: '10.0.0.9:9093' });
+
+/** Metadata after the topic was created again. */
+function recreated(at: number): ScriptedExchange {
+  const listing = ordersMetadata(at);
+  const topics = ((listing.response?.['topics'] ?? []) as object[]).map((topic) => ({ ...topic, topicId: idOf('new orders') }));
+  return { ...listing, response: { ...listing.response, topics } };
+}
+
+/** The controller confirms an ISR of the first topic "orders". */
+function altered(at: number, leaderId: number, leaderEpoch: number, isr: number[]): ScriptedExchange {
+  const partitions = [{ partitionIndex: 0, errorCode: 0, leaderId, leaderEpoch, isr, leaderRecoveryState: 0, partitionEpoch: 1 }];
+  const response = { throttleTimeMs: 0, errorCode: 0, topics: [{ topicId: idOf('orders'), partitions }] };
+  return exchange(at, 'AlterPartition', 2, { brokerId: leaderId, brokerEpoch: 1, topics: [] }, response);
+}
+
+const partitionIn = async (...captures: Uint8Array[]) => (await traffic(captures)).find((row) => row.type === 'partition');
+
+test("a late AlterPartition of a deleted topic is not the new topic's state", async (t) => {
+  const clients = captureOf(connectionFrom('shop', [ordersMetadata(0), recreated(10), write(11), recreated(13)]));
+  t.like(await partitionIn(clients, captureOf(atController(altered(12, 2, 4, [2, 3])))), { leader: 1, leaderEpoch: 0 });
+});
+
+test('Metadata adds the replicas to a state that only the controller had shown', async (t) => {
+  const listed = (at: number) => ordersMetadata(at, { leaderEpoch: 1 });
+  const unlisted = { ...ordersMetadata(0), version: 12 };
+  const [topic] = (unlisted.response?.['topics'] ?? []) as object[];
+  const named = { ...unlisted, response: { ...unlisted.response, topics: [{ ...topic, partitions: [] }] } };
+  const controller = atController(altered(1, 1, 1, [1, 2, 3]), altered(2, 1, 1, [1, 2]), altered(3, 1, 1, [1, 2, 3]));
+  t.like(await partitionIn(captureOf(connectionFrom('shop', [named, write(0.5), listed(4)]), controller)), { replicas: [1, 2, 3] });
+});
+
+test("a follower's offset in a deleted topic is not one in the new topic", async (t) => {
+  const follower = connectionFrom('fetcher', [fetch(1, { 'orders-0': { fetchOffset: 500 } }, {}, { fields: { replicaId: 3 } })]);
+  const capture = captureOf(connectionFrom('shop', [ordersMetadata(0), recreated(10), write(11)]), follower);
+  const rows = await describe(capture, { filter: { topic: 'orders' } });
+  t.like(
+    rows.find((row) => row.type === 'replica' && row.broker === 3),
+    { fetchOffset: null },
+  );
+});
