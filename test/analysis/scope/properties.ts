@@ -50,7 +50,7 @@ function filtersFor(row: FindingRow): FilterOptions[] {
     if (part.kind === 'broker') return [{ resource: `broker:${part.name}` }];
     if (part.kind === 'config') return [{ key: exactPattern(part.name) }];
     // A client that is named only for comparison is not a subject of the finding, so a filter for it need not keep the finding.
-    if (part.kind === 'client') return part.isPeer ? [] : [{ clientId: exactPattern(part.value) }];
+    if (part.kind === 'client') return part.isPeer ? [] : [{ clientId: part.isPattern ? part.value : exactPattern(part.value) }];
     return part.kind === 'topic' || part.kind === 'group' ? [{ [part.kind]: exactPattern(part.value) }] : [];
   });
   return [
