@@ -32,7 +32,7 @@ export interface FailurePart extends Failure {
 
 /** The failures in `errors`, which may be the counts of only those exchanges that match a filter. */
 export function failurePartsOf(cluster: Cluster, errors: Cluster['errors']): FailurePart[] {
-  if (errors === cluster.errors) return failuresOf(cluster).map((episode) => ({ ...episode, episode }));
+  if (errors === cluster.errors) return failuresOf(cluster).map(asOwnPart);
   const keyOf = ({ origin, code, resource }: Failure) => `${origin.client.serial} ${origin.apiKey} ${code} ${resource?.name}`;
   const episodes = indexed(failuresOf(cluster), keyOf);
   return errors.all().map((stored) => {
@@ -40,6 +40,11 @@ export function failurePartsOf(cluster: Cluster, errors: Cluster['errors']): Fai
     const episode = episodes.get(keyOf(part))?.find(({ first, last }) => !isAfter(first, part.first) && !isAfter(part.first, last));
     return { ...part, episode: episode ?? part };
   });
+}
+
+/** Without a filter, an episode is its own part. A copy of each would add 10 MB for 20,000 refused clients. */
+function asOwnPart(episode: Failure): FailurePart {
+  return Object.assign(episode, { episode });
 }
 
 export function resolvedFailure(cluster: Cluster, failure: StoredFailure): Failure {

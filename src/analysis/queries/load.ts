@@ -5,7 +5,7 @@ import type { Client } from '../../origin/origin.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import * as say from '../findings/say.ts';
-import { byService, readerName, type Service } from '../findings/services.ts';
+import { byService, readerName, type Service, serviceOf } from '../findings/services.ts';
 import type { ClientLoad } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import { hostText } from './host-text.ts';
@@ -18,7 +18,7 @@ const TIMES_THE_REST = 3;
 
 /** The load of one service with one API. */
 interface Share {
-  readonly service: Service<ClientLoad>;
+  readonly service: readonly ClientLoad[];
   /** Null for connections. */
   readonly apiKey: number | null;
   readonly amount: number;
@@ -28,16 +28,13 @@ interface Share {
 export function loadRows({ cluster, filteredCounts }: Scope): LoadRow[] {
   const byRole = indexed(filteredCounts.requests.requests.byClient.values(), ({ client }) => client.nodeId !== null);
   const [followers = [], loads = []] = [byRole.get(true), byRole.get(false)];
-  const all = byService(cluster, loads, ({ client }) => client);
+  const all = [...indexed(loads, ({ client }) => serviceOf(cluster, client)).values()];
   return MEASURES.flatMap((measure) => {
-    const sharesOf = (service: Service<ClientLoad>) =>
-      Array.from(amountsByApi(service.items, measure), ([apiKey, amount]): Share => ({ service, apiKey, amount }));
-    const shares = all.flatMap(sharesOf).filter(({ amount }) => amount > 0);
-    const total = sumOf(shares, ({ amount }) => amount);
-    const replication = sumOf([...amountsByApi(followers, measure).values()], (amount) => amount);
-    const largest = shares.sort((one, other) => other.amount - one.amount).slice(0, SHARES_PER_MEASURE);
-    return largest.map(({ service, apiKey, amount }, index) => {
-      const own = service.items
+    const [total = 0, replication = 0] = [loads, followers].map((each) =>
+      sumOf([...amountsByApi(each, measure).values()], (amount) => amount),
+    );
+    return largestShares(all, measure).map(({ service, apiKey, amount }, index) => {
+      const own = service
         .map((load) => ({ client: load.client, amount: amountsByApi([load], measure).get(apiKey) ?? 0 }))
         .filter((part) => part.amount > 0);
       const parts = own.toSorted((one, other) => other.amount - one.amount) as NonEmpty<Part>;
@@ -55,7 +52,7 @@ export function loadRows({ cluster, filteredCounts }: Scope): LoadRow[] {
         share: Number((amount / total).toFixed(4)),
         total,
         replication,
-        requests: amountsByApi(service.items, 'requests').get(apiKey) ?? null,
+        requests: amountsByApi(service, 'requests').get(apiKey) ?? null,
         instances: parts
           .slice(0, LISTED_CLIENTS)
           .map((part) => ({ clientId: part.client.id, client: hostText(part.client.host), amount: part.amount })),
@@ -65,6 +62,20 @@ export function loadRows({ cluster, filteredCounts }: Scope): LoadRow[] {
       return withMessages(row, { service: name });
     });
   });
+}
+
+/** Keeps only the largest while it compares them, since there may be tens of thousands of services. */
+function largestShares(services: readonly (readonly ClientLoad[])[], measure: LoadMeasure): Share[] {
+  const largest: Share[] = [];
+  for (const service of services) {
+    for (const [apiKey, amount] of amountsByApi(service, measure)) {
+      const rank = largest.findLastIndex((share) => share.amount >= amount) + 1;
+      if (amount === 0 || rank === SHARES_PER_MEASURE) continue;
+      largest.splice(rank, 0, { service, apiKey, amount });
+      largest.length = Math.min(largest.length, SHARES_PER_MEASURE);
+    }
+  }
+  return largest;
 }
 
 interface Part {
