@@ -4,7 +4,7 @@
 //
 // It then gives inference, rules and queries the facts of the model with these objects in place of names: flows and partition logs
 // (topics.ts), committed offsets (offsets.ts), fetch positions (positions.ts), errors (failures.ts), admin operations (operations.ts) and
-// others. The linter keeps rules from resolving a name or an address themselves (biome.*.grit). access.ts says which ACLs and quotas
+// others. The linter keeps rules from resolving a name or an address themselves (tools/*.grit). access.ts says which ACLs and quotas
 // were set at a given time.
 
 import { indexed, interned } from '../../base/collections.ts';
