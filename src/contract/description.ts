@@ -54,7 +54,7 @@ export interface Section<Text = Message> {
 export interface SectionColumn {
   readonly heading: string;
   readonly isNumber?: boolean;
-  /** If the terminal is too narrow, it is among the first to continue on an indented line. */
+  /** A less useful column: if the terminal is too narrow, it is printed only with `--full`. */
   readonly isExtra?: boolean;
 }
 

@@ -59,8 +59,8 @@ function withSubject({ subject, ...parsed }: Parsed, { stdin }: Streams): Parsed
 
 async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, record: SummaryRecord): Promise<void> {
   if (isUnreadable(record)) return;
-  const { printer, cells: cellsOf } = await tablesOf(parsed, run);
   const isFull = parsed.full === true || formatOf(parsed, run.streams) === 'markdown';
+  const { printer, cells: cellsOf } = await tablesOf(parsed, run, isFull ? 'kept' : 'named');
   answer.observer.snapshot(record);
   const cells = cellsOf(record, answer.scope);
   const pages = answer.pages(record, {

@@ -5,7 +5,7 @@ import type { Answer } from '../../library/answer.ts';
 import { safeJson } from '../../output/safe-text.ts';
 import { Cells } from '../../output/tables/cells.ts';
 import type { TimeSpan } from '../../output/tables/row-times.ts';
-import type { TablePrinter } from '../../output/tables/table.ts';
+import type { Extras, TablePrinter } from '../../output/tables/table.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { answerOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';
@@ -51,7 +51,7 @@ interface Tables {
 type RowTables<Row> = Tables & { readonly show: ShowRows<Row> };
 
 /** What it takes to print tables for a terminal or as Markdown. */
-export async function tablesOf(parsed: AnswerArguments, run: Run): Promise<Tables> {
+export async function tablesOf(parsed: AnswerArguments, run: Run, extras?: Extras): Promise<Tables> {
   const { inputs, redactor, streams } = run;
   const format = formatOf(parsed, streams);
   const style = timeStyle(parsed, format);
@@ -67,7 +67,7 @@ export async function tablesOf(parsed: AnswerArguments, run: Run): Promise<Table
     isRedacted: redactor !== null,
   };
   return {
-    printer: format === 'markdown' ? new MarkdownPrinter(null, theme) : new TablePrinter(terminalWidth(streams), theme),
+    printer: format === 'markdown' ? new MarkdownPrinter(null, theme, extras) : new TablePrinter(terminalWidth(streams), theme, extras),
     cells(span, { filter, span: { start, end } }) {
       const chosen = filter?.window && start && end ? { firstTime: isoTime(start), lastTime: isoTime(end) } : span;
       return new Cells(theme, new RowTimes(style, span, chosen), { ...files, filters: shownOptions(filter, run) });

@@ -44,7 +44,7 @@ function sectionText(section: Section, view: DescriptionView, printer: TablePrin
   const notes = [note && view.text(note), omittedLines > 0 && `${many(omittedLines, 'more line')} with --full`];
   const heading = { title, note: notes.filter(Boolean).join('; ') };
   const styled = rows.map((row) => row.cells.map((cell) => cells[row.tone ?? 'plain'](view.text(cell))));
-  const table = { ...heading, columns, prose, rows: styled, keepsAllColumns: true };
+  const table = { ...heading, columns, prose, rows: styled, continuesBelow: true };
   const sentences = facts.map((fact) => printer.indented(cells.plain(view.text(fact))));
   return (rows.length === 0 ? printer.heading(heading) : printer.print(table)) + sentences.join('');
 }

@@ -12,7 +12,7 @@ const REPLACEMENTS: Readonly<Record<string, string>> = { '<': '&lt;', '&': '&amp
 /** What would begin a heading or a list at the start of a paragraph. */
 const BLOCK_MARK = /^[#+-]|(?<=^\d+)[.)](?= |$)/;
 
-/** Prints tables as GitHub Flavored Markdown, for tickets. Optional columns are omitted, unless the table keeps all. */
+/** Prints tables as GitHub Flavored Markdown, for tickets. Extra columns are omitted, unless the printer keeps them. */
 export class MarkdownPrinter extends TablePrinter {
   override print(table: Table): string {
     const { columns, rows } = table;
@@ -22,7 +22,7 @@ export class MarkdownPrinter extends TablePrinter {
       columns.map(({ isNumber }) => (isNumber ? '---:' : '---')),
       ...rows.map((row) => row.map(({ text }) => inline({ text }))),
     ];
-    const isShown = (_: string, index: number) => table.keepsAllColumns || !columns[index]?.isExtra;
+    const isShown = (_: string, index: number) => this.extras === 'kept' || !columns[index]?.isExtra;
     return this.heading(table) + lines.map((cells) => `| ${cells.filter(isShown).join(' | ')} |\n`).join('');
   }
 

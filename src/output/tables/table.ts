@@ -10,21 +10,26 @@ import { type Cell, GAP, INDENT, type Layout, layoutOf, type Table } from './lay
 
 export type { Cell, Column, Table } from './layout.ts';
 
+/** What becomes of the extra columns of a table that is too wide. `named`: they are omitted, and a line says that `--full` has them. */
+export type Extras = 'omitted' | 'named' | 'kept';
+
 /** Prints tables: everything is measured and wrapped as plain text, and coloured last. Nothing is cut. */
 export class TablePrinter {
   /** The terminal's width in columns. Null without a terminal; each row is then one line. */
   readonly width: number | null;
+  protected readonly extras: Extras;
   readonly #theme: Theme;
 
-  constructor(width: number | null, theme: Theme) {
+  constructor(width: number | null, theme: Theme, extras: Extras = 'omitted') {
     this.width = width;
+    this.extras = extras;
     this.#theme = theme;
   }
 
   /** The table as text with a line break at its end; empty where it has no rows. */
   print(table: Table): string {
     if (table.rows.length === 0) return '';
-    const layout = layoutOf(table, this.width);
+    const layout = layoutOf(table, this.width, this.extras === 'kept');
     const { columns, rows, below } = layout;
     const lines = this.#titleLines(table);
     const headings = columns.map(({ heading }) => ({ text: heading, style: this.#theme.about }));
@@ -32,12 +37,14 @@ export class TablePrinter {
     rows.forEach((row, index) => {
       // A name that needs a line of its own is printed once for consecutive rows.
       const [name, ...others] = row;
-      const isRepeated = table.keepsAllColumns && name && needsOwnLine(name, layout) && name.text === rows[index - 1]?.[0]?.text;
+      const isRepeated = table.continuesBelow && name && needsOwnLine(name, layout) && name.text === rows[index - 1]?.[0]?.text;
       addRow(lines, isRepeated ? [{ ...name, text: '' }, ...others] : row, layout);
       if (below === null) return;
       for (const paragraph of below.cells[index] ?? []) if (paragraph.text !== '') addText(lines, paragraph, below.indent, below.width);
     });
-    if (this.width !== null) for (const footer of table.footers ?? []) addText(lines, footer, INDENT, this.width - INDENT);
+    const omitted = this.extras === 'named' ? layout.omitted.flatMap(({ heading }) => heading || []) : [];
+    const hints = omitted.length > 0 ? [{ text: `More columns with --full: ${omitted.join(', ')}`, style: this.#theme.about }] : [];
+    if (this.width !== null) for (const footer of [...hints, ...(table.footers ?? [])]) addText(lines, footer, INDENT, this.width - INDENT);
     return `${lines.join('\n')}\n`;
   }
 

@@ -3,7 +3,7 @@ import { Chalk } from 'chalk';
 import { ABNORMAL, type Column, name, table } from '../../../src/analysis/queries/describe/table.ts';
 import type { Section } from '../../../src/contract/description.ts';
 import { messageText } from '../../../src/contract/message.ts';
-import { TablePrinter } from '../../../src/output/tables/table.ts';
+import { type Extras, TablePrinter } from '../../../src/output/tables/table.ts';
 import { createTheme } from '../../../src/output/theme.ts';
 
 const columns: Column<readonly [string, number]>[] = [
@@ -26,26 +26,33 @@ test('equal rows are folded only in a section that is too long', (t) => {
   t.deepEqual(linesOf(2, { a: 5, b: 5, c: 9 }), [['a and b (each of 2): 5', 'c: 9'], 0]);
 });
 
-function printed(width: number, rows: readonly (readonly string[])[]): string[] {
+function printed(width: number, rows: readonly (readonly string[])[], extras: Extras = 'kept'): string[] {
   const theme = createTheme(new Chalk({ level: 0 }));
-  const text = new TablePrinter(width, theme).print({
+  const text = new TablePrinter(width, theme, extras).print({
     title: 'Readers',
     columns: [{ heading: 'client' }, { heading: 'codec', isExtra: true }, { heading: 'group' }, { heading: 'group lag', isNumber: true }],
     rows: rows.map((row) => row.map((each) => ({ text: each, style: theme.name }))),
-    keepsAllColumns: true,
+    continuesBelow: true,
   });
   return text.trimEnd().split('\n').slice(1);
 }
 
 const reader = ['pdf-worker', 'snappy', 'pdf-makers', '530'];
+const withoutCodec = ['  client      group       group lag', '  pdf-worker  pdf-makers        530'];
 const layouts = [
-  ['wraps a heading', 39, ['  client      codec   group       group', `${' '.repeat(36)}lag`, '  pdf-worker  snappy  pdf-makers    530']],
-  ['moves the optional column', 38, ['  client      group       group lag', '  pdf-worker  pdf-makers        530', '      codec: snappy']],
-  ['moves the last column too', 30, ['  client      group', '  pdf-worker  pdf-makers', '      codec: snappy;', '      group lag: 530']],
+  ['omits the extra column', 'omitted', 39, withoutCodec],
+  ['names the omitted column', 'named', 39, [...withoutCodec, '  More columns with --full: codec']],
+  ['moves the extra column below', 'kept', 39, [...withoutCodec, '      codec: snappy']],
+  [
+    'moves the last column too',
+    'kept',
+    30,
+    ['  client      group', '  pdf-worker  pdf-makers', '      codec: snappy;', '      group lag: 530'],
+  ],
 ] as const;
 
-for (const [what, width, lines] of layouts)
-  test(`a table that keeps all columns ${what} at ${width} columns`, (t) => t.deepEqual(printed(width, [reader]), [...lines]));
+for (const [what, extras, width, lines] of layouts)
+  test(`a table that is too wide ${what} at ${width} columns`, (t) => t.deepEqual(printed(width, [reader], extras), [...lines]));
 
 test('a name that is too long for its column goes below its row, whole', (t) => {
   const group = 'connect-cluster-of-the-billing-department';
