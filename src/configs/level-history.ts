@@ -327,8 +327,13 @@ export class LevelHistory {
       if (matches(this.state, state)) this.#current = { ...report, state: merged(state, this.state) };
       return changes.length;
     }
-    const isClusterWide = (state.isSet !== null || last.state.isSet) && this.#servers.isOneCluster(last.server, server);
-    if (before === null && !isClusterWide && this.#unconfirmedFor(state, last.at) === null) return changes.length;
+    const isShared = state.isSet !== null || last.state.isSet === true;
+    const isClusterWide = isShared && this.#servers.isOneCluster(last.server, server);
+    if (before === null && !isClusterWide && this.#unconfirmedFor(state, last.at) === null) {
+      // Either the two servers are in different clusters, or a request outside the capture changed the state.
+      if (isShared) this.#beginDoubt(at);
+      return changes.length;
+    }
     // A value without a source may be that of any level.
     const isInferred = report.isInferred === true || (before !== null && (state.isSet === null || last.state.isSet === null));
     const change = this.#add(last.state, last.at, { ...report, isInferred }, 'described', null);

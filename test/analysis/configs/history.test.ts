@@ -128,6 +128,23 @@ for (const [title, connections, history] of cases) {
   });
 }
 
+const withoutMetadata: typeof cases = [
+  ['has an override', [broker(1, read(1, 'a', DEFAULT), write(60, SET, 'c')), broker(2, read(30, 'b'))], ['? -> c tool unknown']],
+  ['has no override', [broker(1, read(1, 'a'), write(60, SET, 'c')), broker(2, read(30, 'b', DEFAULT))], ['? -> c tool unknown']],
+  [
+    'differed, but the first has repeated its value since',
+    [broker(1, read(1, 'a'), read(45, 'a'), write(60, SET, 'c')), broker(2, read(30, 'b'))],
+    ['a -> c tool changed'],
+  ],
+];
+
+for (const [title, connections, history] of withoutMetadata) {
+  test(`the old value of a write, if a server that may be of the same cluster ${title}`, async (t) => {
+    const rows = await timeline(captureOf(...connections));
+    t.deepEqual(rows.filter((row) => row.type === 'history').map(textOf), history);
+  });
+}
+
 test('however brokers lag, the history is that of the requests', async (t) => {
   const writes = fc.array(fc.record({ after: fc.constantFrom(0.1, 1, 15, 90), value: fc.constantFrom('a', 'b', 'c', null) }), {
     maxLength: 6,
