@@ -6,7 +6,8 @@ import type { FindingRow } from '../../src/contract/rows.ts';
 import { dissect } from '../../src/index.ts';
 import type { Segment } from '../../src/pipeline/net/segment.ts';
 import { alter, type ScriptedExchange } from '../analysis/lab.ts';
-import { type Captures, findingsIn, type Scene } from '../analysis/rules/scene.ts';
+import { findingsIn } from '../analysis/rules/scene.ts';
+import { scenes } from '../analysis/rules/scenes.ts';
 import { fc, SEED } from '../helpers/seeded.ts';
 import { sweep } from '../helpers/sweep.ts';
 import { captureFrom, endpointsOf, segmentsIn, timeOf, withInserted, withNames, withPorts } from './rewritten.ts';
@@ -17,10 +18,6 @@ const CUTS_PER_RUN = 12;
 const RECORDINGS = process.env['PROPERTY_RECORDINGS'] ?? 'test/data/cluster';
 const BYSTANDER = 'bystander';
 
-const rulesFolder = new URL('../analysis/rules/', import.meta.url);
-const sceneFiles = readdirSync(rulesFolder).filter((name) => name.endsWith('-scenes.js'));
-const modules: Record<string, Scene<Captures>[]>[] = await Promise.all(sceneFiles.map((name) => import(new URL(name, rulesFolder).href)));
-const scenes = modules.flatMap((module) => Object.entries(module).flatMap(([name, list]) => (name.endsWith('Scenes') ? list : [])));
 const recordings = readdirSync(RECORDINGS).filter((name) => name.endsWith('.pcap.gz'));
 const captures = [
   ...scenes.map(({ code, about, trigger }) => ({ name: `${code} (${about})`, capture: trigger })),

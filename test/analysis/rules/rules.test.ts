@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs';
+import { sep } from 'node:path';
 import test from 'ava';
 import { fold } from '../../../src/analysis/findings/fold.ts';
 import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
@@ -8,7 +10,7 @@ import { PacketNames } from '../../../src/origin/instants.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
 import { findingsIn, modelOf } from './scene.ts';
-import { scenes } from './scenes.ts';
+import { sceneFiles, scenes } from './scenes.ts';
 import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';
 
 for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
@@ -48,10 +50,13 @@ for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
   });
 }
 
-test('every rule has a scene', (t) => {
+test('the scenes of each rule, and no others, lie at the path that mirrors the rule', (t) => {
+  const paths = readdirSync(new URL('../../../src/analysis/rules/', import.meta.url), { recursive: true, encoding: 'utf8' });
+  const pathOf = (code: FindingCode) =>
+    paths.map((path) => path.replaceAll(sep, '/')).find((path) => path.match(/^\w+\/([\w-]+)\.js$/)?.[1] === code);
   t.deepEqual(
-    rules.map(({ code }) => code).filter((code) => !scenes.some((scene) => scene.code === code)),
-    [],
+    Object.fromEntries(sceneFiles.map((file) => [`${file.rule}.js`, [...new Set(file.scenes.map(({ code }) => code))]])),
+    Object.fromEntries(rules.map(({ code }) => [pathOf(code), [code]])),
   );
 });
 

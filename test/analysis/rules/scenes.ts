@@ -1,23 +1,18 @@
-import { brokerScenes } from './broker-scenes.ts';
-import { configScenes } from './config-scenes.ts';
-import { connectionScenes } from './connection-scenes.ts';
-import { errorScenes } from './error-scenes.ts';
-import { groupScenes } from './group-scenes.ts';
-import { networkScenes } from './network-scenes.ts';
-import { producerScenes } from './producer-scenes.ts';
-import { shareScenes } from './share-scenes.ts';
-import { trafficScenes } from './traffic-scenes.ts';
-import { transactionScenes } from './transaction-scenes.ts';
+import { readdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { sep } from 'node:path';
+import type { Captures, Scene } from './scene.ts';
 
-export const scenes = [
-  ...brokerScenes,
-  ...connectionScenes,
-  ...networkScenes,
-  ...errorScenes,
-  ...configScenes,
-  ...groupScenes,
-  ...trafficScenes,
-  ...shareScenes,
-  ...producerScenes,
-  ...transactionScenes,
-];
+const SUFFIX = '.scenes.js';
+
+// Not `await import`: `npm test` loads many files into one process, and all must declare their tests in the same turn of the event loop.
+const load: (path: string) => { readonly scenes: readonly Scene<Captures>[] } = createRequire(import.meta.url);
+
+/** Every `.scenes.ts` file below this folder. `rule` is the path that it mirrors, such as `requests/throttled`. */
+export const sceneFiles = readdirSync(new URL('.', import.meta.url), { recursive: true, encoding: 'utf8' })
+  .map((path) => path.replaceAll(sep, '/'))
+  .filter((path) => path.endsWith(SUFFIX))
+  .sort()
+  .map((path) => ({ rule: path.slice(0, -SUFFIX.length), scenes: load(`./${path}`).scenes }));
+
+export const scenes = sceneFiles.flatMap((file) => file.scenes);

@@ -1,0 +1,17 @@
+import { connectionFrom, ordersMetadata, unanswered } from '../../cluster-lab.ts';
+import type { Scene } from '../scene.ts';
+import { monitor, poll, waiting } from './broker-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'answer-overdue',
+    about: "unlike a request behind the client's own long poll",
+    trigger: [monitor, connectionFrom('tool', waiting, { closedBy: null })],
+    script:
+      /^problem: .* \| One DescribeConfigs request of client "tool" had no response by the end .* broker 1 \(10.0.0.1:9092\) had lasted 58 s\.$/,
+    nearMiss: [
+      monitor,
+      connectionFrom('tool', [ordersMetadata(1), unanswered(poll(50, 10_000)), unanswered(ordersMetadata(51))], { closedBy: null }),
+    ],
+  },
+];

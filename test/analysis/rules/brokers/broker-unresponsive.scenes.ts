@@ -1,0 +1,66 @@
+import { repeated } from '../../../helpers/tcp-script.ts';
+import { silence } from '../../../helpers/tcp-situations.ts';
+import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
+import { afterNormalStart, otherHost } from '../network/network-lab.ts';
+import type { Scene } from '../scene.ts';
+import { follower, heldBack, monitor, poll, write } from './broker-lab.ts';
+
+const steadily = Array.from({ length: 30 }, (_, index) => 2 * index + 1);
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'broker-unresponsive',
+    about: 'responds to nothing, unlike a leader that holds back only acks=all',
+    trigger: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6), takes: 10 }])],
+    script:
+      /^problem: No response came from broker 1 for 10 s \| Broker 1 .* responded to nothing for 10 s.* Then the broker recovered\. Probably the broker was frozen\.$/,
+    nearMiss: [monitor, heldBack, connectionFrom('other', [write(6, 10)])],
+  },
+  {
+    code: 'broker-unresponsive',
+    about: 'is named by its leadership where it is advertised by host name, and a long poll is no freeze',
+    trigger: [
+      connectionFrom('m', [ordersMetadata(0, { host: 'kafka-N' })]),
+      heldBack,
+      connectionFrom('reader', [{ ...poll(6), takes: 10 }]),
+    ],
+    script: /^problem: .* \| Broker 1 \(10.0.0.1:9092\)/,
+    nearMiss: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6, 10_000), takes: 10 }])],
+  },
+  {
+    code: 'broker-unresponsive',
+    about: 'a silent follower is blamed, not its leader',
+    trigger: [monitor, follower(steadily.filter((at) => at < 6 || at > 24)), heldBack],
+    script: /^problem: Broker 3 .* was silent as a follower for 20 s/,
+    also: ['answers-slow'],
+    nearMiss: [monitor, follower(steadily), heldBack],
+  },
+  {
+    code: 'broker-unresponsive',
+    about: 'the title names the listener if another listener of the broker responds',
+    trigger: [
+      monitor,
+      heldBack,
+      connectionFrom('reader', [{ ...poll(6), takes: 10 }]),
+      connectionFrom('inner', [write(8), write(11), write(14)], { server: '10.0.0.1:9093' }),
+    ],
+    script: /^problem: No response came from broker 1 \(10.0.0.1:9092\) for 10 s .* Then the broker recovered\.$/,
+    nearMiss: [monitor, heldBack],
+  },
+  {
+    code: 'broker-unresponsive',
+    about: 'from TCP alone, unless it serves somebody',
+    trigger: afterNormalStart(silence(1000, 8000)),
+    script: /^problem: .* \| Server 10.0.0.1:9093 sent no data to anybody in the capture for 8 s.* 2 connections .*inferred.*recovered\.$/,
+    also: ['capture-incomplete'],
+    nearMiss: afterNormalStart(silence(1000, 8000), otherHost),
+  },
+  {
+    code: 'broker-unresponsive',
+    about: 'from TCP alone, unlike long polls',
+    trigger: afterNormalStart(silence(1000, 5000), silence(6010, 5000), silence(11_020, 9000)),
+    script: /for 9 s/,
+    also: ['capture-incomplete'],
+    nearMiss: afterNormalStart(repeated(3, 5010, (at) => silence(1000 + at, 5000))),
+  },
+];

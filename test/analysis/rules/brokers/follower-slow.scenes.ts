@@ -1,0 +1,73 @@
+import { connectionFrom } from '../../cluster-lab.ts';
+import { range } from '../../group-lab.ts';
+import { describe } from '../../lab.ts';
+import { batch, fetch } from '../../traffic-lab.ts';
+import type { Scene } from '../scene.ts';
+import { monitor, write } from './broker-lab.ts';
+
+/** Broker `nodeId` gets a record every two seconds, and confirms it with its next Fetch after `delay` seconds. */
+const confirming = (nodeId: number, delay: number, { committed = 0, rounds = 10, slowFrom = 0 } = {}) =>
+  connectionFrom(
+    `broker-${nodeId}-fetcher-0`,
+    range(rounds).map((offset) => {
+      const after = offset < slowFrom ? 0.005 : delay;
+      return fetch(
+        2 * offset + after,
+        { 'orders-0': { fetchOffset: offset } },
+        { 'orders-0': { highWatermark: offset + committed, records: [batch(1, { offset })] } },
+        { takes: 2 - after, fields: { replicaId: nodeId, maxWaitMs: 2000 } },
+      );
+    }),
+    { client: `10.0.0.${nodeId}:50000`, closedBy: null },
+  );
+const writing = (takes: number) =>
+  connectionFrom(
+    'shop',
+    range(6).map((n) => write(2 + 3 * n, takes)),
+  );
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'follower-slow',
+    about: 'beside a fast one, unlike followers that are equally slow',
+    trigger: [monitor, confirming(2, 0.005), confirming(3, 0.4), writing(0.5)],
+    script:
+      /^problem: Writes with acks=all waited for broker 3, .* \| Broker 3 \(10.0.0.3\) confirmed records 400 ms after broker 1 sent them .* Broker 2 took 5 ms.* of client "shop"\. Those Produce requests took 500 ms/,
+    nearMiss: [monitor, confirming(2, 0.3), confirming(3, 0.4), writing(0.5)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'explains late writes despite a late response of another API, unlike a follower outside the ISR',
+    trigger: [
+      monitor,
+      confirming(2, 0.005),
+      confirming(3, 0.9),
+      writing(1.5),
+      connectionFrom('ui', [describe(5, 'topic:orders', [], { takes: 2 })]),
+    ],
+    script: /^problem: Writes with acks=all waited for broker 3/,
+    also: ['answers-slow'],
+    nearMiss: [monitor, confirming(2, 0.005), confirming(3, 0.9, { committed: 1 }), writing(1.5)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'as far away as another region is a notice, unlike one that is slow for a few seconds',
+    trigger: [monitor, confirming(2, 0.005), confirming(3, 0.15), writing(0.2)],
+    script: /^notice: Writes with acks=all waited for broker 3/,
+    nearMiss: [monitor, confirming(2, 0.005), confirming(3, 0.15, { rounds: 6 }), writing(0.2)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'after a longer normal time has no round trip and no cause, unlike two that became slow together',
+    trigger: [monitor, confirming(2, 0.005, { rounds: 28 }), confirming(3, 0.4, { rounds: 28, slowFrom: 18 }), writing(0.5)],
+    script: /confirmed records 400 ms after broker 1 sent them \(median\)\. Broker 2 took 5 ms\. (?!.*Probably)/,
+    nearMiss: [monitor, ...[2, 3].map((nodeId) => confirming(nodeId, 0.4, { rounds: 28, slowFrom: 18 })), writing(0.5)],
+  },
+  {
+    code: 'follower-slow',
+    about: 'is the only one, unlike one for which no write waited',
+    trigger: [monitor, confirming(3, 0.4), writing(0.5)],
+    script: /^problem: Writes with acks=all waited for broker 3/,
+    nearMiss: [monitor, confirming(3, 0.4), writing(0.01)],
+  },
+];

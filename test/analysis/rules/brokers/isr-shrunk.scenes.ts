@@ -1,0 +1,38 @@
+import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
+import type { Scene } from '../scene.ts';
+import { heldBack, monitor } from './broker-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'isr-shrunk',
+    about: 'a replica leaves, unlike one that is reassigned',
+    trigger: [monitor, connectionFrom('ui', [ordersMetadata(10, { isrNodes: [1, 2] })])],
+    script:
+      'notice: At least 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
+    nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
+  },
+  {
+    code: 'isr-shrunk',
+    about: 'a replica that was missing from the start is not said to have left',
+    trigger: [
+      connectionFrom(
+        'ui',
+        [
+          [1, 2],
+          [1, 2, 3],
+          [1, 2],
+        ].map((isrNodes, at) => ordersMetadata(10 * at, { isrNodes })),
+      ),
+    ],
+    script: /Broker 3 was missing from the ISR .* The capture does not show its return/,
+    nearMiss: [monitor],
+  },
+  {
+    code: 'isr-shrunk',
+    about: 'is a problem where acks=all waited for it',
+    trigger: [monitor, heldBack, connectionFrom('ui', [ordersMetadata(17, { isrNodes: [1, 2] })])],
+    script: /^problem: .* \| Broker 3 left the ISR .* One Produce request of client "shop" waited 10 s\.$/,
+    also: ['answers-slow'],
+    nearMiss: [monitor, heldBack],
+  },
+];

@@ -1,0 +1,30 @@
+import { connectionFrom, exchange } from '../../cluster-lab.ts';
+import type { Scene } from '../scene.ts';
+import { BROKER_3, monitor } from './broker-lab.ts';
+
+const logDirs = (at: number, errorCode: number) => {
+  const results = [
+    { errorCode: 0, logDir: '/disk1', topics: [] },
+    { errorCode, logDir: '/disk2', topics: [] },
+  ];
+  return connectionFrom('ops', [exchange(at, 'DescribeLogDirs', 2, { topics: null }, { results })], { server: BROKER_3 });
+};
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'log-dir-offline',
+    about: 'a directory has a storage error, unlike two that have none',
+    trigger: [monitor, logDirs(5, 56)],
+    script: /^problem: Log directory "\/disk2" of broker 3 was offline \| .* only after a restart\./,
+    also: ['request-refused'],
+    nearMiss: [monitor, logDirs(5, 0)],
+  },
+  {
+    code: 'log-dir-offline',
+    about: 'a directory that works again later',
+    trigger: [monitor, logDirs(5, 56), logDirs(50, 0)],
+    script: /^problem: .*"\/disk2"\. A later response had no error for it\./,
+    also: ['request-refused'],
+    nearMiss: [monitor, logDirs(50, 0)],
+  },
+];

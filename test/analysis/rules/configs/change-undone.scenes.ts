@@ -1,0 +1,16 @@
+import type { Scene } from '../scene.ts';
+import { hour, oncall, ops, remove, set } from './config-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'change-undone',
+    about: 'twice, not once',
+    trigger: [oncall(set(1, 'segment.ms', hour), set(11, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
+    script:
+      'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
+      'Client "oncall" set segment.ms of topic "orders" to 1 hour. ' +
+      'Client "ops" reverted that client\'s changes twice, the first time after 2 s. The last of these changes was by client "ops". ' +
+      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
+    nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
+  },
+];

@@ -1,0 +1,38 @@
+import { describe, replaceAll } from '../../lab.ts';
+import type { Scene } from '../scene.ts';
+import { DEFAULT, hour, OWN, oncall, ops, retention, set, topics, week } from './config-lab.ts';
+
+const afterReset = describe(3, 'topic:orders', [
+  { key: 'retention.ms', value: week, source: DEFAULT },
+  { key: 'segment.ms', value: hour, source: OWN },
+]);
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'configs-reset',
+    about: 'an override that an AlterConfigs leaves out',
+    trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), afterReset)],
+    script:
+      'problem: AlterConfigs reset retention.ms of topic "orders" to the default | ' +
+      'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
+      'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records are then deleted sooner. ' +
+      'As far as the capture shows, the value was still 7 days at its end, 1 s later.',
+    also: ['config-changed'],
+    nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
+  },
+  {
+    code: 'configs-reset',
+    about: 'an override that was just set, on many topics',
+    trigger: [
+      oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
+      ops(...topics(5).map((name) => replaceAll(2, name, {}))),
+    ],
+    script:
+      'problem: AlterConfigs reset segment.ms of 5 topics to the default | ' +
+      'Client "ops" used AlterConfigs on topics "t1", "t2", "t3" and 2 more, and named no configs. ' +
+      'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default. ' +
+      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
+    also: ['config-changed'],
+    nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
+  },
+];

@@ -1,0 +1,36 @@
+import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
+import { describe } from '../../lab.ts';
+import { produce } from '../../traffic-lab.ts';
+import type { Scene } from '../scene.ts';
+import { clusters } from './connection-lab.ts';
+
+const brokers = (...ids: number[]) =>
+  connectionFrom(
+    'ui',
+    ids.map((id, at) => describe(at, `broker:${id}`, [])),
+  );
+const misdirected = produce(2, { 'orders-0': { errorCode: 6 } });
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'address-shared',
+    about: 'brokers in turn, unlike one that was replaced',
+    trigger: [brokers(1, 2, 1)],
+    script: /^notice: Address 10.0.0.1:9092 leads to 2 brokers in turn \| Brokers 1 and 2 /,
+    nearMiss: [brokers(1, 2, 2)],
+  },
+  {
+    code: 'address-shared',
+    about: 'clusters in turn',
+    trigger: [clusters('red', 'blue', 'red')],
+    script: /Clusters "red" and "blue" responded in turn/,
+    nearMiss: [clusters('red', 'blue')],
+  },
+  {
+    code: 'address-shared',
+    about: 'advertised for all brokers',
+    trigger: [connectionFrom('app', [ordersMetadata(1, { host: 'kafka' }), misdirected])],
+    script: /^problem: Brokers 1, 2 and 3 advertise the same address .* kafka:9092.* 1 request reached the wrong broker/,
+    nearMiss: [connectionFrom('app', [ordersMetadata(1), misdirected])],
+  },
+];

@@ -1,0 +1,115 @@
+import { unanswered } from '../../cluster-lab.ts';
+import { frame, type Raw, type ScriptedConnection, saslAuthenticate, saslHandshake } from '../../lab.ts';
+import { batch, produce } from '../../traffic-lab.ts';
+import type { Scene } from '../scene.ts';
+import { closedAfter, hello, read, served } from './connection-lab.ts';
+import { tlsTo } from './tls-lab.ts';
+
+const largeStart: Raw = {
+  at: 2,
+  from: 'client',
+  bytes: frame(
+    0,
+    9,
+    'request',
+    { correlationId: 8, clientId: 'tool' },
+    produce(2, { 'orders-0': { records: [Buffer.alloc(2 << 20)] } }).request,
+  ).subarray(0, 5000),
+};
+const closedAtLargeWrite = (at: number): ScriptedConnection => ({
+  ...closedAfter(read(at), unanswered(produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes: 40_000 })] } }))),
+  client: `10.0.0.9:${43_000 + at}`,
+});
+/** Version 0 of SaslAuthenticate has no session lifetime. */
+const closedAfterOldLogin = (at: number, seconds: number): ScriptedConnection => ({
+  ...closedAfter(
+    saslHandshake(at, 'PLAIN'),
+    { ...saslAuthenticate(at + 0.1, '\0ann\0pass'), version: 0 },
+    read(at + seconds - 1),
+    unanswered(read(at + seconds)),
+  ),
+  client: `10.0.0.9:${43_000 + at}`,
+});
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'closed-unanswered',
+    about: 'after different idle times, the shortest is given',
+    trigger: [closedAfter(read(1), unanswered(read(201))), { ...closedAfter(read(300), unanswered(read(390))), client: '10.0.0.9:39000' }],
+    script: /^problem: .* closed 2 connections that had been idle for 90 s or more/,
+    nearMiss: [closedAfter(read(1), read(201))],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'by the broker, unlike by the client',
+    trigger: [{ ...closedAfter(read(1), unanswered(read(2))), handshake: false }],
+    script:
+      'problem: Broker 10.0.0.1:9092 closed 1 connection without a response | Client "tool" got no response to DescribeConfigs. Broker 10.0.0.1:9092 closed 1 connection instead of responding.',
+    nearMiss: [{ script: [read(1), unanswered(read(2))] }],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'after an idle time',
+    trigger: [closedAfter(read(1), unanswered(read(121)))],
+    script: /had been idle for 120 s\. Probably an idle timeout had expired\.$/,
+    nearMiss: [closedAfter(read(1), read(121))],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'at the first request',
+    trigger: [closedAfter(unanswered(hello))],
+    script: /The capture has no Kafka response from that address\.$/,
+    nearMiss: [closedAfter(hello)],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'at the first request, on a listener that others use with TLS',
+    trigger: [tlsTo('b1.example', 0, true), closedAfter(unanswered(hello))],
+    script: /Probably the listener requires TLS, which other connections to it use\.$/,
+    nearMiss: [tlsTo('b1.example', 0, true)],
+  },
+  {
+    code: 'closed-unanswered',
+    about: "at the first request, on ZooKeeper's port",
+    trigger: [{ ...closedAfter(unanswered(hello)), server: '10.0.0.1:2181' }],
+    script: /Probably the server is ZooKeeper/,
+    nearMiss: [{ script: [unanswered(hello)], server: '10.0.0.1:2181' }],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'one large request has no probable cause',
+    trigger: [closedAtLargeWrite(1)],
+    script: /The request had 39\.\d KiB\.$/,
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'at a large request on one connection after another',
+    trigger: [closedAtLargeWrite(1), closedAtLargeWrite(10)],
+    script: /The request had 39\.\d KiB\. Probably the request is too large for the broker/,
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'SASL sessions of different ages have not expired',
+    trigger: [closedAfterOldLogin(1, 5), closedAfterOldLogin(10, 30)],
+    script: /closed 2 connections instead of responding\.$/,
+    also: ['secrets-readable'],
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'SASL sessions of the same age',
+    trigger: [closedAfterOldLogin(1, 5), closedAfterOldLogin(10, 5)],
+    script: /Probably the SASL sessions had expired \(connections.max.reauth.ms\)\.$/,
+    also: ['secrets-readable'],
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'a first request that is too large is no missing login',
+    trigger: [closedAfter(hello, largeStart)],
+    script: /the request of 2 MiB is too large/,
+    nearMiss: [{ script: [hello, largeStart] }],
+  },
+];

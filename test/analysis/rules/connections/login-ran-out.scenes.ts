@@ -1,0 +1,14 @@
+import { unanswered } from '../../cluster-lab.ts';
+import type { Scene } from '../scene.ts';
+import { closedAfter, loginFor60s, read } from './connection-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'login-ran-out',
+    about: 'after its lifetime',
+    trigger: [closedAfter(...loginFor60s, unanswered(read(63)))],
+    script: /The SASL session had expired, and the client had not re-authenticated/,
+    also: ['secrets-readable'],
+    nearMiss: [closedAfter(...loginFor60s, unanswered(read(61)))],
+  },
+];

@@ -1,0 +1,13 @@
+import { ordersMetadata, unanswered } from '../../cluster-lab.ts';
+import type { Scene } from '../scene.ts';
+import { closedAfter, hello, served } from './connection-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'login-wanted',
+    about: 'unless the listener serves others without one',
+    trigger: [closedAfter(hello, unanswered(ordersMetadata(2)))],
+    script: /^problem: .* got no response to Metadata.* Probably the listener requires a SASL login/,
+    nearMiss: [served, closedAfter(hello, unanswered(ordersMetadata(2)))],
+  },
+];

@@ -1,0 +1,44 @@
+import { commits, consumerConnection, endAt, everySecond, reads } from '../../consumer-lab.ts';
+import { connectionOnPort, heartbeat, range } from '../../group-lab.ts';
+import { batch } from '../../traffic-lab.ts';
+import type { Scene } from '../scene.ts';
+
+/** A consumer that fetches ten records every 6 s. After each poll it commits an offset that is `short(poll)` below the log end offset. */
+const committing = (polls: number, short: (poll: number) => number) => [
+  consumerConnection(
+    everySecond(polls, (n) => [reads(6 * n, 10 * n, 10, endAt(n)), commits(6 * n + 0.5, endAt(n) - short(n))]),
+    heartbeat(6 * polls),
+  ),
+];
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'commit-too-low',
+    about: 'three commits that stand, not two',
+    trigger: committing(4, () => 1),
+    script:
+      /^notice: .* \| Client "reader" of group "billing" .* up to offset 39 and committed 39, not 40\. Probably the client commits one too low/,
+    nearMiss: committing(3, () => 1),
+  },
+  {
+    code: 'commit-too-low',
+    about: 'not a consumer that once caught up',
+    trigger: committing(6, () => 1),
+    script: /one too low/,
+    nearMiss: committing(6, (n) => (n === 2 ? 0 : 1)),
+  },
+  {
+    code: 'commit-too-low',
+    about: 'each start gets the last record again; not where that offset is a marker',
+    trigger: range(3).map((n) => connectionOnPort('reader', n, reads(9 * n, 9, 1, 10), commits(9 * n + 1, 9))),
+    script: /3 connections of the client began by fetching the last record\./,
+    nearMiss: range(3).map((n) =>
+      connectionOnPort(
+        'reader',
+        n,
+        reads(9 * n, 9, 0, 10, { records: [batch(1, { offset: 9, attributes: 0x30 })] }),
+        commits(9 * n + 1, 9),
+      ),
+    ),
+  },
+];

@@ -1,0 +1,87 @@
+import { range } from '../../group-lab.ts';
+import { ACCEPT, archive, REJECT, RELEASE, shareAcknowledge, shareFetch, worker } from '../../share-lab.ts';
+import type { Scene } from '../scene.ts';
+import { acquires, configured, otherClient } from './share-group-lab.ts';
+
+const limit = (value: number) => configured('share.delivery.count.limit', String(value));
+
+/** Offset 7 is delivered once a second, and released. The last delivery gets the acknowledgement `last`. */
+const failing = (deliveries: number, last = RELEASE) => [
+  ...range(deliveries).map((n) => shareFetch(n + 1, { ...(n > 0 && { acknowledges: [7, 7, RELEASE] }), acquires: [7, 7, n + 1] })),
+  shareAcknowledge(deliveries + 1, { acknowledges: [7, 7, last] }),
+];
+
+/** Offset 7 goes to one member after another, and each closes its connection. `lastClosedBy` closes the last one. */
+const crashing = (deliveries: number, lastClosedBy: 'client' | 'server' = 'client') =>
+  range(deliveries).map((n) => ({
+    ...worker(n + 1, shareFetch(n + 1, { acquires: [7, 7, n + 1] })),
+    closedBy: n + 1 < deliveries ? ('client' as const) : lastClosedBy,
+  }));
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'delivery-limit-reached',
+    about: "the group's limit; not a record that is accepted on its last delivery",
+    trigger: [limit(3), worker(1, failing(3))],
+    script:
+      'problem: 1 record of topic "orders" reached the delivery limit of share group "workers" | In topic "orders", offset 7 of partition 0 was delivered 3 times to share group "workers". On the last delivery, client "worker-1" released it. That is the delivery limit (share.delivery.count.limit), so the group will not get the record again.',
+    nearMiss: [limit(3), worker(1, failing(3, ACCEPT))],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'the default limit; not where the group has a higher one',
+    trigger: [worker(1, failing(5), shareFetch(10))],
+    script:
+      /reached the default delivery limit .* That is the default delivery limit, and the capture shows no further delivery\. The capture lacks the group's own/,
+    nearMiss: [limit(6), worker(1, failing(5), shareFetch(10))],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'the default limit; not at the end of the capture',
+    trigger: [worker(1, failing(5), shareFetch(10))],
+    script: /delivered 5 times/,
+    nearMiss: [worker(1, failing(5))],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'the default limit; not where another record was delivered more often',
+    trigger: [worker(1, failing(5), shareFetch(10, { acquires: [8, 8, 4] }))],
+    script: /offset 7 of partition 0 was/,
+    nearMiss: [worker(1, failing(5), shareFetch(10, { acquires: [8, 8, 6] }))],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'the leader archives a released record; not a rejected one',
+    trigger: [
+      worker(1, failing(2).with(2, { ...shareAcknowledge(3, { acknowledges: [7, 7, RELEASE] }), takes: 0.2 })),
+      otherClient('leader', archive(3.1, 7, 2)),
+    ],
+    script: /delivered twice .* will not get the record again/,
+    nearMiss: [
+      worker(1, failing(2).with(2, { ...shareAcknowledge(3, { acknowledges: [7, 7, REJECT] }), takes: 0.2 })),
+      otherClient('leader', archive(3.1, 7, 2)),
+    ],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'the last lock expires; not while it lasts',
+    trigger: [limit(2), worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(33))],
+    script: /^notice: 10 records .* offsets 0-9 of partition 0 were delivered twice .* the lock of client "worker-1" expired/,
+    also: ['lock-expired'],
+    nearMiss: [limit(2), worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(30))],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'each member closes its connection; not a broker that closes it, and may forget the delivery',
+    trigger: [limit(3), ...crashing(3)],
+    script: /delivered 3 times .* client "worker-3" ended its share session without acknowledging it\. That is the delivery limit/,
+    nearMiss: [limit(3), ...crashing(3, 'server')],
+  },
+  {
+    code: 'delivery-limit-reached',
+    about: 'five members close their connections; not unless another one fetches afterwards',
+    trigger: [...crashing(5), worker(6, shareFetch(10))],
+    script: /reached the default delivery limit .* delivered 5 times/,
+    nearMiss: crashing(5),
+  },
+];

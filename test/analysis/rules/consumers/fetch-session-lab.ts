@@ -1,0 +1,7 @@
+import { changed } from '../../group-lab.ts';
+import type { ScriptedExchange } from '../../lab.ts';
+import { fetch } from '../../traffic-lab.ts';
+
+export const inSession = (at: number, sessionEpoch: number, errorCode = 0) =>
+  fetch(at, {}, {}, { fields: { isolationLevel: 1, sessionId: 5, sessionEpoch, errorCode } });
+export const opensSession = (scripted: ScriptedExchange) => changed(scripted, { sessionEpoch: 0 }, { sessionId: 5 });

@@ -1,0 +1,82 @@
+import { commits, commitsAll, consumerConnection, endAt, everySecond, reads, writer } from '../../consumer-lab.ts';
+import { connectionOnPort, leaders } from '../../group-lab.ts';
+import { describeShareOffsets } from '../../share-lab.ts';
+import { topicNames } from '../../traffic-lab.ts';
+import type { Scene } from '../scene.ts';
+import { otherClient } from './share-group-lab.ts';
+
+const lagging = (lagAt: (second: number) => number) => [
+  writer,
+  consumerConnection(everySecond(40, (n) => commits(n + 0.5, endAt(n) - lagAt(n)))),
+];
+
+const reports = (from: number, to: number) =>
+  otherClient('ops', topicNames(0, 'orders'), describeShareOffsets(1, 0, from), describeShareOffsets(41, 9, to));
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'lag-growing',
+    about: 'half the speed of the producer; not the saw-tooth of rare commits',
+    trigger: lagging((n) => 5 * n),
+    script:
+      'problem: Group "billing" fell 195 records behind on topic "orders" | The lag of group "billing" on topic "orders" grew from 0 to 195 records in 39 s, measured at its commits. In that time, producers wrote 390 records.',
+    nearMiss: [writer, consumerConnection([0, 12, 24].map(commitsAll))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'it catches up again; one pause is no trend',
+    trigger: lagging((n) => (n <= 20 ? 5 * n : Math.max(0, 300 - 10 * n))),
+    script: /^notice: .* to 100 records in 20 s.* The group caught up 9 s later\.$/,
+    nearMiss: [writer, consumerConnection(everySecond(10, commitsAll), commits(30.5, 110), commits(31.5, 200))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'a lag that falls back to a high level has not been caught up',
+    trigger: [consumerConnection(everySecond(32, (n) => reads(n, n <= 20 ? 5 * n : 20 * n - 300, 5, 1000 + endAt(n))))],
+    script: /^notice: .* to 1,110 records .* The lag was back at 1,020 9 s later\.$/,
+    nearMiss: lagging(() => 0),
+  },
+  {
+    code: 'lag-growing',
+    about: 'it catches up, and falls behind again',
+    trigger: lagging((n) => (n <= 20 ? 5 * n : n < 30 ? Math.max(0, 500 - 20 * n) : 9 * (n - 30))),
+    script: /^problem: .* caught up 5 s later\. The lag has since risen to 81\.$/,
+    nearMiss: lagging(() => 0),
+  },
+  {
+    code: 'lag-growing',
+    about: 'the capture has the commits of only some partitions',
+    trigger: [...lagging((n) => 5 * n), connectionOnPort('admin', 5, leaders(0, 1, 1, 1))],
+    script: /wrote 390 records\. These figures cover 1 of the topic's 3 partitions\.$/,
+    nearMiss: lagging(() => 0),
+  },
+  {
+    code: 'lag-growing',
+    about: 'by fetch offsets where another broker gets the commits; a large, steady lag is none',
+    trigger: [consumerConnection(everySecond(20, (n) => reads(n, 5 * n, 5, endAt(n))))],
+    script: /^problem: Client "reader" fell 105 records behind on topic "orders" .* grew from 10 to 105 records/,
+    nearMiss: [consumerConnection(everySecond(20, (n) => reads(n, 10 * n, 10, 1e6 + endAt(n))))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'beside a healthy process with its client id; not the prefetch of a slow poll',
+    trigger: [
+      consumerConnection(everySecond(20, (n) => reads(n, 5 * n, 5, endAt(n)))),
+      connectionOnPort(
+        'reader',
+        1,
+        everySecond(20, (n) => reads(n + 0.2, 10 * n + (n % 2), 9, endAt(n))),
+      ),
+    ],
+    script: /^problem: Client "reader" fell 105 records behind/,
+    nearMiss: [writer, consumerConnection(everySecond(4, (n) => commits(10 * n + 0.5, endAt(10 * n) - 66 * n)))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'the lag that a broker reports for a share group; not a small change of a large lag',
+    trigger: [reports(270, 530)],
+    script:
+      'notice: The lag of share group "workers" on topic "orders" grew to 530 records | The broker reported a lag of 270 records for share group "workers" in partition 0 of topic "orders". After 40 s it reported 530.',
+    nearMiss: [reports(5000, 5260)],
+  },
+];

@@ -1,0 +1,222 @@
+import { commits, reads } from '../../consumer-lab.ts';
+import { changed, connectionOnPort, epoch, heartbeat, join, leave, ofMember, range, sync } from '../../group-lab.ts';
+import type { Scene } from '../scene.ts';
+import { asStatic, idle } from './member-lab.ts';
+
+const leavesEachMinute = (rebalanceTimeoutMs: number) => {
+  const joins = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs });
+  return connectionOnPort('worker', 0, joins(1, 1), leave(60), joins(61, 3), leave(120), joins(121, 5));
+};
+const joinsWithPollInterval = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs: 20_000 });
+const joinsWithSession = (at: number, sessionTimeoutMs: number) => changed(join(at, 3, 'b'), { sessionTimeoutMs });
+const leavesAfterFetch = [joinsWithPollInterval(1, 1), reads(5, 0, 10, 10), leave(25)];
+const stopsHeartbeatsAt = (at: number) => [
+  asStatic(joinsWithPollInterval(1, 1)),
+  reads(5, 0, 10, 10),
+  heartbeat(at),
+  heartbeat(100, 'member-1', 25),
+];
+/** A member that is silent from second 2 until `at`, and then gets UNKNOWN_MEMBER_ID. */
+const removed = (id: string, port: number, at: number) =>
+  connectionOnPort(id, port, join(1, 1, id), sync(2, id, [port]), heartbeat(at, id, 25));
+const staying = connectionOnPort(
+  'b',
+  1,
+  range(7).map((n) => heartbeat(10 * n, 'b')),
+);
+
+/**
+ * Three consumers, `period` seconds apart, that each join the group for 4 s and commit once. The log grows by ten records before each one
+ * joins.
+ */
+const visits = (period: number, committed: (visit: number) => number) =>
+  range(3).map((n) => {
+    const at = period * n;
+    const commit = changed(commits(at + 3, committed(n)), { memberId: `m${n}` });
+    return connectionOnPort(
+      `consumer-${n}`,
+      n,
+      reads(at, 0, 0, 10 * n + 10),
+      join(at + 1, 2 * n + 1, `m${n}`),
+      commit,
+      leave(at + 5, `m${n}`),
+    );
+  });
+/** Three memberships of one process, from second 1000 on. */
+const loop = connectionOnPort('worker', 0, join(1000, 3), leave(1006), join(1007, 5), leave(1012), join(1013, 7), heartbeat(1200));
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'group-unsettled',
+    about: 'restarts under new client ids get nowhere; not a job that drains its topic',
+    trigger: visits(300, () => 5),
+    script:
+      /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* Probably the consumer keeps restarting\.$/,
+    also: ['consumer-stopped'],
+    nearMiss: visits(300, (n) => 10 * n + 10),
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a consumer that keeps up is back within 10 seconds; a job stays away for longer',
+    trigger: visits(14, (n) => 10 * n + 10),
+    script: /^notice: .* keeps restarting\.$/,
+    nearMiss: visits(14.1, (n) => 10 * n + 10),
+  },
+  {
+    code: 'group-unsettled',
+    about: 'rebalances before and after the loop are not counted, and end the stable time',
+    trigger: [loop, connectionOnPort('other', 1, join(0, 1, 'b'), ofMember('b', join(1073, 8, 'b')), heartbeat(1200, 'b'))],
+    script: /^problem: Group "billing" rebalanced 3 times in 13 s .* The group was then stable for 1 min\.$/,
+    nearMiss: [connectionOnPort('other', 1, join(0, 1, 'b'), ofMember('b', join(1073, 8, 'b')), heartbeat(1200, 'b'))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a member polls too late, not just once',
+    trigger: [leavesEachMinute(50_000)],
+    script:
+      'problem: A consumer of group "billing" may have exceeded max.poll.interval.ms (50 s) twice | Client "worker" left group "billing" twice, but kept running. ' +
+      'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no accepted commit of the group. ' +
+      'Group "billing" rebalanced 3 times in 2 min. Probably the application exceeded max.poll.interval.ms.',
+    nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'without a reason, a member leaves one poll interval after its Fetch; not a consumer that is closed at that time',
+    trigger: [connectionOnPort('worker', 0, leavesAfterFetch), idle],
+    script:
+      /^problem: A consumer of group "billing" exceeded max.poll.interval.ms \(20 s\) \| .* left 20 s after its last Fetch that returned records\./,
+    nearMiss: [{ ...connectionOnPort('worker', 0, leavesAfterFetch), closedBy: 'client', closedAt: 25.5 }, idle],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'one probable poll timeout is a notice; not a member that committed until shortly before it left',
+    trigger: [
+      connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), commits(5, 1), commits(10, 2), leave(40), joinsWithPollInterval(45, 3)),
+    ],
+    script: /^notice: A consumer of group "billing" may have exceeded max.poll.interval.ms \(20 s\) \|/,
+    nearMiss: [
+      connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), commits(5, 1), commits(35, 2), leave(40), joinsWithPollInterval(45, 3)),
+    ],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a later join states the session timeout of a member that joined before the capture; not a silence within it',
+    trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a'), heartbeat(10, 'a', 25), joinsWithSession(11, 8000))],
+    script: /^problem: Session timeout \(8 s\) expired in group "billing": no heartbeat for 9 s \|/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('worker', 0, heartbeat(1, 'a'), heartbeat(10, 'a', 25), joinsWithSession(11, 10_000))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'the heartbeats of a static member stop one poll interval after its Fetch',
+    trigger: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24))],
+    script: /^problem: Heartbeats in group "billing" stopped at max.poll.interval.ms \(20 s\), and the session expired \|/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24).slice(0, -1), heartbeat(60))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'the heartbeats of a static member stop long after its poll interval',
+    trigger: [connectionOnPort('worker', 0, stopsHeartbeatsAt(40))],
+    script: /^problem: Session timeout \(45 s\) expired (?!.*poll)/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('worker', 0, stopsHeartbeatsAt(60))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a consumer notices by itself that its session expired; not a new process on another connection',
+    trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a'), joinsWithSession(11, 8000))],
+    script: /timeout \(8 s\) expired .* no heartbeat for 10 s \| .* The consumer then joined as a new member\./,
+    nearMiss: [connectionOnPort('worker', 0, heartbeat(1, 'a')), connectionOnPort('worker', 1, joinsWithSession(11, 8000))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a member that leaves within its poll interval is not said to exceed it',
+    trigger: [leavesEachMinute(300_000)],
+    script: /left and rejoined twice\. Group "billing" rebalanced 3 times in 2 min\.$/,
+    nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'all members are removed after their session timeout; not members that were silent for less',
+    trigger: [removed('a', 0, 50), removed('b', 1, 60)],
+    script:
+      'problem: Session timeout (45 s) expired twice in group "billing": no heartbeat for 58 s | ' +
+      'Clients "a" and "b" of group "billing" sent neither a heartbeat nor a commit for up to 58 s. The session timeout is 45 s. ' +
+      'The coordinator had removed the members, and responded with UNKNOWN_MEMBER_ID. The capture shows no accepted commit of the group.',
+    also: ['request-refused'],
+    nearMiss: [removed('a', 0, 40), removed('b', 1, 46)],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'one member is removed and another stays; not a member whose heartbeat is accepted',
+    trigger: [connectionOnPort('a', 0, heartbeat(1, 'a'), heartbeat(61, 'a', 25)), staying],
+    script:
+      /^problem: The coordinator ended a session of group "billing" after 60 s without a heartbeat \| .* does not show the session timeout\./,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('a', 0, heartbeat(1, 'a'), heartbeat(61, 'a')), staying],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a member gives a reason and settles; rejoins hours apart are no loop',
+    trigger: [
+      connectionOnPort('worker', 0, join(1, 1), leave(6, 'member-1', 'unsubscribed'), join(7, 3), leave(12), join(13, 5), heartbeat(73)),
+    ],
+    script: /twice\. .* The consumer gave the reason "unsubscribed"\. The group was then stable for 1 min\.$/,
+    nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'one process restarts, not three with one client id in turn',
+    trigger: range(3).map((n) => connectionOnPort('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 9, `m${n}`))),
+    script: /Probably the consumer keeps restarting\.$/,
+    nearMiss: range(6).map((n) => connectionOnPort('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 29, `m${n}`))),
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a process crashes without leaving',
+    trigger: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`))),
+    script: /dropped out and rejoined twice\. .* Probably the consumer keeps restarting\.$/,
+    nearMiss: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`), heartbeat(130, `m${n}`))),
+  },
+  {
+    code: 'group-unsettled',
+    about: 'sessions expire',
+    trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a', 25), join(2, 3, 'b'), heartbeat(50, 'b', 25), join(51, 5, 'c'))],
+    script: /^problem: Session timeout \(45 s\) expired in group "billing": no heartbeat for 48 s \| .* rebalanced twice in 49 s\.$/,
+    also: ['request-refused'],
+    nearMiss: [
+      connectionOnPort(
+        'worker',
+        0,
+        ...[1, 2, 3].map((n) => [heartbeat(n, 'a', 27), changed(join(n + 0.5, n + 1, 'a'), { memberId: 'a' })]),
+      ),
+    ],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'KIP-848, from the middle of a connection',
+    trigger: [
+      {
+        ...connectionOnPort(
+          'worker',
+          0,
+          epoch(0, 1, 1),
+          epoch(1, -1, -1),
+          changed(epoch(2, 0, 3), { rebalanceTimeoutMs: 5000 }),
+          epoch(8, -1, -1),
+          epoch(9, 0, 5),
+        ),
+        handshake: false,
+      },
+    ],
+    script: /may have exceeded max.poll.interval.ms \(5 s\) twice \| .* rebalanced twice in 7 s\./,
+    nearMiss: [
+      connectionOnPort(
+        'worker',
+        0,
+        range(5).map((n) => epoch(n, n, n + 1)),
+      ),
+    ],
+  },
+];

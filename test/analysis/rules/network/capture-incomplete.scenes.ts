@@ -1,0 +1,27 @@
+import { served } from '../connections/connection-lab.ts';
+import type { Scene } from '../scene.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'capture-incomplete',
+    about: 'a gap',
+    trigger: 'captures/kafka2.8-gap-in-response-v4.pcap',
+    script: /^problem: .* never captured/,
+    also: ['request-refused'],
+    nearMiss: 'captures/kafka2.8-franz-v4.pcap',
+  },
+  {
+    code: 'capture-incomplete',
+    about: 'only TLS',
+    trigger: 'captures/kafka4.1-tls1.3.pcap',
+    script: /No Kafka request could be read\. .* TLS/,
+    nearMiss: 'captures/kafka4.1-python-tls1.3-secrets-inside.pcapng',
+  },
+  {
+    code: 'capture-incomplete',
+    about: 'no packets',
+    trigger: [],
+    script: /The capture has no packets.$/,
+    nearMiss: [served],
+  },
+];

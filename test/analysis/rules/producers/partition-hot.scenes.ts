@@ -1,0 +1,78 @@
+import { everySecond } from '../../consumer-lab.ts';
+import { connectionOnPort, leaders, range } from '../../group-lab.ts';
+import type { ScriptedConnection, ScriptedExchange } from '../../lab.ts';
+import { batch, produce } from '../../traffic-lab.ts';
+import type { Scene } from '../scene.ts';
+import { onPort, writeBatch } from './producer-lab.ts';
+
+function spread(recordsAt: (second: number) => number[], valueBytes = 10): ScriptedExchange[] {
+  const before = (second: number, partition: number) => range(second).reduce((sum, n) => sum + (recordsAt(n)[partition] ?? 0), 0);
+  return everySecond(10, (n) =>
+    recordsAt(n).flatMap((records, partition) =>
+      records === 0
+        ? []
+        : produce(n + partition / 10, {
+            [`orders-${partition}`]: { baseOffset: before(n, partition), records: [batch(records, { valueBytes })] },
+          }),
+    ),
+  );
+}
+
+/** All records are written to partition 0 on broker 1, which is advertised by host name. `leaderIds` has the leader of each partition. */
+function hotAtNamedBroker(...leaderIds: number[]): ScriptedConnection[] {
+  const scripted = leaders(0, ...leaderIds);
+  const brokers = [1, 2].map((nodeId) => ({ nodeId, host: `kafka-${nodeId}`, port: 9092, rack: null }));
+  const writes = range(10).map((n) => writeBatch(n + 1, 30, { valueBytes: 1000 }, { baseOffset: 30 * n }));
+  return [onPort(1, { ...scripted, response: { ...scripted.response, brokers } }, ...writes)];
+}
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'partition-hot',
+    about: 'a dominant key; not the sticky partitioner',
+    trigger: [
+      connectionOnPort(
+        'writer',
+        0,
+        spread(() => [2, 30, 2]),
+      ),
+    ],
+    script:
+      /^notice: Partition 1 of topic "orders" received 88 % .* 300 of the 340 records written to the 3 partitions in the capture\. All came from client "writer"\.$/,
+    nearMiss: [
+      connectionOnPort(
+        'writer',
+        0,
+        spread((n) => (n < 9 ? [0, 30] : [30, 0])),
+      ),
+    ],
+  },
+  {
+    code: 'partition-hot',
+    about: 'the others get nothing; not because another broker leads them',
+    trigger: [
+      connectionOnPort(
+        'writer',
+        0,
+        spread(() => [30], 1000),
+        leaders(11, 1, 1, 1),
+      ),
+    ],
+    script: /300 of the 300 records written to the topic's 3 partitions.* records without a key normally stick to one partition/,
+    nearMiss: [
+      connectionOnPort(
+        'writer',
+        0,
+        spread(() => [30], 1000),
+        leaders(11, 1, 2, 2),
+      ),
+    ],
+  },
+  {
+    code: 'partition-hot',
+    about: 'at a broker that is advertised by host name; not where another leads the idle partitions',
+    trigger: hotAtNamedBroker(1, 1, 1),
+    script: /300 of the 300 records written to the topic's 3 partitions/,
+    nearMiss: hotAtNamedBroker(1, 2, 2),
+  },
+];

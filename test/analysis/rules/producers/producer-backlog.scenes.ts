@@ -1,0 +1,39 @@
+import { everySecond, writes } from '../../consumer-lab.ts';
+import { connectionOnPort } from '../../group-lab.ts';
+import { timeAt } from '../../lab.ts';
+import type { Scene } from '../scene.ts';
+
+function delayed(ageAt: (second: number) => number, takes: number) {
+  return [
+    connectionOnPort(
+      'writer',
+      0,
+      everySecond(20, (n) => ({ ...writes(n, 10 * n, { timestamp: Date.parse(timeAt(n)) - 1000 * ageAt(n) }), takes })),
+    ),
+  ];
+}
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'producer-backlog',
+    about: 'records wait longer and longer; not a clock that is off',
+    trigger: delayed((n) => n / 2, 0.9),
+    script:
+      /^problem: .* \| Client "writer" built up a backlog\. The time from a record's timestamp to its acknowledgment grew by 9.5 s within 19 s\.$/,
+    nearMiss: delayed(() => 60, 0.9),
+  },
+  {
+    code: 'producer-backlog',
+    about: 'it clears; an idle producer that copies event times has none',
+    trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
+    script: /^notice: .*The backlog cleared 1 s after its peak\.$/,
+    nearMiss: delayed((n) => n / 2, 0.002),
+  },
+  {
+    code: 'producer-backlog',
+    about: 'it has not cleared if it builds up again',
+    trigger: delayed((n) => (n < 13 ? n / 2 : 0.8 * (n - 13)), 0.9),
+    script: /grew by 6 s within 12 s\.$/,
+    nearMiss: delayed(() => 0, 0.9),
+  },
+];

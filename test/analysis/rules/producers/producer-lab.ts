@@ -1,0 +1,14 @@
+import type { ScriptedConnection, ScriptedExchange } from '../../lab.ts';
+import { type BatchOptions, batch, produce } from '../../traffic-lab.ts';
+
+/** The start time of the synthetic captures, in milliseconds since 1970. */
+export const NOW = 1_700_000_000_000;
+export const REQUEST_TIMED_OUT = 7;
+
+export const writeBatch = (at: number, records: number, options: BatchOptions, result = {}, more: Partial<ScriptedExchange> = {}) =>
+  produce(at, { 'orders-0': { records: [batch(records, { timestamp: NOW, ...options })], ...result } }, more);
+export const onPort = (port: number, ...script: ScriptedExchange[]): ScriptedConnection => ({ client: `10.0.0.9:${port}`, script });
+
+export const idempotentWrite = (at: number, sequence: number, records: number, errorCode = 0, timestamp = NOW) =>
+  writeBatch(at, records, { producerId: 7, sequence, timestamp }, { errorCode, baseOffset: errorCode ? -1 : sequence });
+export const accepted = [onPort(1, idempotentWrite(0, 0, 8))];

@@ -1,0 +1,135 @@
+import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
+import type { ScriptedExchange } from '../../lab.ts';
+import { batch, produce } from '../../traffic-lab.ts';
+import { accepted, idempotentWrite, NOW, onPort } from '../producers/producer-lab.ts';
+import type { Scene } from '../scene.ts';
+import { eachSecond, ops, ordersConfig, shop, TOO_FEW_REPLICAS, write } from './request-lab.ts';
+
+const NOT_LEADER = 6;
+const closedAfter = (...sizes: number[]) =>
+  connectionFrom(
+    'shop',
+    [
+      ordersMetadata(0),
+      ...sizes.map((valueBytes, at) => produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes })] } }, { acks: 0 })),
+    ],
+    { closedBy: 'server' },
+  );
+const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
+const MESSAGE_TOO_LARGE = 10;
+const tooLarge = idempotentWrite(0, 0, 8, MESSAGE_TOO_LARGE);
+
+/**
+ * A Produce exchange with one batch that has no sequence numbers. `first` and `last` are the batch's base and maximum timestamps, in
+ * milliseconds after the start of the capture.
+ */
+function dated(at: number, records: number, first: number, last: number, errorCode = 0): ScriptedExchange {
+  const bytes = batch(records, { timestamp: NOW + first });
+  bytes.writeBigInt64BE(BigInt(NOW + last), 35);
+  return produce(at, { 'orders-0': { records: [bytes], errorCode } });
+}
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'records-refused',
+    about: 'too few replicas, unlike a leader that moved',
+    trigger: [shop(write(1, TOO_FEW_REPLICAS))],
+    script:
+      'problem: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written.',
+    nearMiss: [shop(write(1, NOT_LEADER))],
+  },
+  {
+    code: 'records-refused',
+    about: 'a retry that succeeds is no problem',
+    trigger: [shop(write(1, TOO_FEW_REPLICAS), write(2))],
+    script:
+      'notice: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written. The errors stopped, and a comparable request succeeded 1 s later.',
+    nearMiss: [shop(write(2))],
+  },
+  {
+    code: 'records-refused',
+    about: 'retries that go on failing, unlike many that each succeed',
+    trigger: [shop(...eachSecond(20, (at) => write(at, NOT_LEADER)))],
+    script:
+      'problem: Produce to topic "orders" failed 20 times with NOT_LEADER_OR_FOLLOWER | Produce from client "shop" for topic "orders" failed 20 times in 19 s with NOT_LEADER_OR_FOLLOWER. This broker is not the partition\'s leader.',
+    nearMiss: [shop(...eachSecond(40, (at) => write(at, at % 2 === 0 ? 0 : NOT_LEADER)))],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, by closing',
+    trigger: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server' })],
+    script:
+      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. With acks=0, closing the connection is a broker\'s only way to report an error. Probably the records were refused, and are lost.',
+    nearMiss: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, with a batch that is far larger than the others',
+    trigger: [closedAfter(10, 10, 5000)],
+    script: /while 2 other such requests had at most .* Probably the batches were refused for exceeding the topic's max.message.bytes/,
+    nearMiss: [connectionFrom('shop', [fireAndForget])],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, with a large batch that is within the limit of the topic',
+    trigger: [ops(ordersConfig('max.message.bytes', '10000')), closedAfter(10, 10, 5000)],
+    script: /2 other such requests had at most .* Probably the records were refused, and are lost\.$/,
+    nearMiss: [connectionFrom('shop', [fireAndForget])],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, with batches of one size',
+    trigger: [closedAfter(5000, 5000, 5000)],
+    script: /such a Produce once\. With acks=0, [^.]*\. Probably the records were refused, and are lost\.$/,
+    nearMiss: [connectionFrom('shop', [fireAndForget])],
+  },
+  {
+    code: 'records-refused',
+    about: 'a batch that was split twice and accepted is no loss',
+    trigger: [
+      onPort(
+        1,
+        tooLarge,
+        idempotentWrite(1, 0, 4, MESSAGE_TOO_LARGE),
+        idempotentWrite(2, 0, 2),
+        idempotentWrite(3, 2, 2),
+        idempotentWrite(4, 4, 4),
+      ),
+    ],
+    script:
+      'notice: Client "writer" had to split 2 batches after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 2 batches for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 129 bytes, but that size was accepted after the first refusal.',
+    nearMiss: accepted,
+  },
+  {
+    code: 'records-refused',
+    about: 'of a split batch, only the record that is too large by itself is lost',
+    trigger: [onPort(1, tooLarge, idempotentWrite(1, 0, 7), idempotentWrite(2, 7, 1, MESSAGE_TOO_LARGE))],
+    script:
+      'problem: Produce to topic "orders" failed twice with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed twice in 2 s with MESSAGE_TOO_LARGE. The cluster refused 1 record. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 78 bytes, but one of 180 bytes was accepted after the first refusal.',
+    nearMiss: accepted,
+  },
+  {
+    code: 'records-refused',
+    about: 'newer records under the same sequence numbers are no split',
+    trigger: [onPort(1, tooLarge, idempotentWrite(1, 0, 4, 0, NOW + 1), idempotentWrite(2, 4, 4, 0, NOW + 2))],
+    script:
+      'problem: Produce to topic "orders" failed once with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed once with MESSAGE_TOO_LARGE. The cluster refused 8 records. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes, and the largest accepted one had 129 bytes. Smaller batches were accepted, but that does not show that the limit was raised.',
+    nearMiss: accepted,
+  },
+  {
+    code: 'records-refused',
+    about: 'without idempotence a split shows by its timestamps',
+    trigger: [onPort(1, dated(0, 8, 0, 7, MESSAGE_TOO_LARGE), dated(1, 4, 0, 3), dated(2, 4, 4, 7))],
+    script:
+      'notice: Client "writer" had to split 1 batch after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 1 batch for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes, and the largest accepted one had 129 bytes.',
+    nearMiss: accepted,
+  },
+  {
+    code: 'records-refused',
+    about: 'without idempotence, records of one millisecond prove no split',
+    trigger: [onPort(1, dated(0, 8, 0, 0, MESSAGE_TOO_LARGE), dated(1, 4, 0, 0), dated(2, 4, 0, 0))],
+    script:
+      'problem: Produce to topic "orders" failed once with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed once with MESSAGE_TOO_LARGE. The cluster refused 8 records. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes, and the largest accepted one had 129 bytes. Smaller batches were accepted, but that does not show that the limit was raised.',
+    nearMiss: accepted,
+  },
+];

@@ -1,0 +1,21 @@
+import type { Scene } from '../scene.ts';
+import { app, shop, throttledAt, write } from './request-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'throttled',
+    about: 'by a quota from before the capture',
+    trigger: [shop(throttledAt(1))],
+    script:
+      'notice: Brokers throttled client "shop" for up to 4 s | A quota throttled client "shop" for up to 4 s, once. The throttle time was in responses to Produce.',
+    nearMiss: [shop(write(1))],
+  },
+  {
+    code: 'throttled',
+    about: 'many clients are one finding',
+    trigger: Array.from({ length: 30 }, (_, index) => app(index, throttledAt(1))),
+    script:
+      'notice: Brokers throttled clients app-* (30 instances) for up to 4 s | A quota throttled clients app-* (30 instances) for up to 4 s, 30 times. The throttle time was in responses to Produce.',
+    nearMiss: [shop(write(1))],
+  },
+];

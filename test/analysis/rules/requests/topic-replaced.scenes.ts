@@ -1,0 +1,14 @@
+import { createTopic, deleteTopic } from '../../cluster-lab.ts';
+import type { Scene } from '../scene.ts';
+import { ops, ordersConfig } from './request-lab.ts';
+
+export const scenes: readonly Scene[] = [
+  {
+    code: 'topic-replaced',
+    about: "unlike a client's own trial",
+    trigger: [ops(ordersConfig('retention.ms', '604800000'), deleteTopic(2), createTopic(5, { 'retention.ms': '3600000' }))],
+    script:
+      'problem: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 3 s later. The records of the old topic are gone. In the new topic, retention.ms went from 7 days to 1 hour.',
+    nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
+  },
+];
