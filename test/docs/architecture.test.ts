@@ -20,8 +20,19 @@ test('the files that ARCHITECTURE.md names exist', (t) => {
   t.deepEqual(missing, []);
 });
 
+test('the files that CONTRIBUTING.md names exist', (t) => {
+  const paths = readFileSync('CONTRIBUTING.md', 'utf8').match(/(?<=`)(?:src|test|tools)\/(?!.*SUBJECT)[\w/.-]+(?=`)/g) ?? [];
+  t.true(paths.length > 0);
+  t.deepEqual(
+    paths.filter((path) => !existsSync(path)),
+    [],
+  );
+});
+
 test('each step of ARCHITECTURE.md names a function that its file declares', (t) => {
-  for (const [, path, names = ''] of text.matchAll(/^\| \d+ \| `(.+?)` \| `(.+?)` \|/gm)) {
+  const steps = [...text.matchAll(/^\d+\. `(.+?)` \(`(.+?)`\)/gm)];
+  t.is(steps.length, text.match(/^\d+\. /gm)?.length ?? -1);
+  for (const [, names = '', path] of steps) {
     const source = readFileSync(`src/${path}`, 'utf8');
     for (const name of names.split('.'))
       t.regex(source, new RegExp(`(class|function|const) ${name}\\b|^  (async |\\*)?${name}\\(`, 'm'), path);
