@@ -1,5 +1,5 @@
 import test from 'ava';
-import { findingsIn } from './scene.ts';
+import { findingsIn } from '../scene.ts';
 
 /** The one problem in each recording of Kafka 4.3.0: its code, its number of connections or clients, and its text. */
 const problems: Readonly<Record<string, RegExp>> = {

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { connectionFrom, unanswered } from '../cluster-lab.ts';
-import { describe } from '../lab.ts';
-import { findingsIn } from './scene.ts';
+import { connectionFrom, unanswered } from '../../cluster-lab.ts';
+import { describe } from '../../lab.ts';
+import { findingsIn } from '../scene.ts';
 
 const [PROXY, BROKER] = ['10.0.0.7:9092', '10.0.0.1:9092'];
 const closedAt = (at: number) => [describe(1, 'topic:orders', []), unanswered(describe(at, 'topic:orders', []))];

@@ -1,9 +1,9 @@
 import test from 'ava';
-import type { FindingCode } from '../../../src/contract/findings.ts';
-import { connectionFrom, exchange, OK, ordersMetadata } from '../cluster-lab.ts';
-import type { ScriptedConnection, ScriptedExchange } from '../lab.ts';
-import { batch, idOf, produce } from '../traffic-lab.ts';
-import { type Capture, findingsIn } from './scene.ts';
+import type { FindingCode } from '../../../../src/contract/findings.ts';
+import { connectionFrom, exchange, OK, ordersMetadata } from '../../cluster-lab.ts';
+import type { ScriptedConnection, ScriptedExchange } from '../../lab.ts';
+import { batch, idOf, produce } from '../../traffic-lab.ts';
+import { type Capture, findingsIn } from '../scene.ts';
 
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
 

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { connectionFrom, createTopic, deleteTopic, ordersMetadata, recreatedOrders } from '../cluster-lab.ts';
-import { range } from '../group-lab.ts';
-import { describe, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
-import { batch, produce } from '../traffic-lab.ts';
-import { findingsIn } from './scene.ts';
-import { wordingFaults } from './wording.ts';
+import { connectionFrom, createTopic, deleteTopic, ordersMetadata, recreatedOrders } from '../../cluster-lab.ts';
+import { range } from '../../group-lab.ts';
+import { describe, type ScriptedConnection, type ScriptedExchange } from '../../lab.ts';
+import { batch, produce } from '../../traffic-lab.ts';
+import { findingsIn } from '../scene.ts';
+import { wordingFaults } from '../wording.ts';
 
 const UNKNOWN_TOPIC = 3;
 

@@ -1,14 +1,14 @@
 import test from 'ava';
-import { MAX_LISTINGS } from '../../../src/limits.ts';
-import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
-import { quotaKeys } from '../../../src/protocol/schema/quotas.ts';
-import { runCli } from '../../helpers/run-cli.ts';
-import { scratchFile } from '../../helpers/scratch.ts';
-import { aclChange, connectionFrom, createTopic, exchange, OK, quota } from '../cluster-lab.ts';
-import { captureOf, describe, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
-import { batch, produce } from '../traffic-lab.ts';
-import { findingsIn } from './scene.ts';
-import { wordingFaults } from './wording.ts';
+import { MAX_LISTINGS } from '../../../../src/limits.ts';
+import type { EncodableStruct } from '../../../../src/protocol/encode/encode.ts';
+import { quotaKeys } from '../../../../src/protocol/schema/quotas.ts';
+import { runCli } from '../../../helpers/run-cli.ts';
+import { scratchFile } from '../../../helpers/scratch.ts';
+import { aclChange, connectionFrom, createTopic, exchange, OK, quota } from '../../cluster-lab.ts';
+import { captureOf, describe, type ScriptedConnection, type ScriptedExchange } from '../../lab.ts';
+import { batch, produce } from '../../traffic-lab.ts';
+import { findingsIn } from '../scene.ts';
+import { wordingFaults } from '../wording.ts';
 
 const [DENIED, KEY] = [29, 'producer_byte_rate'];
 const DENY = { permissionType: 2 };

@@ -1,9 +1,21 @@
 import test from 'ava';
-import { commits, commitsAll, consumerConnection, endAt, everySecond, keepsUp, outOfRange, reads } from '../consumer-lab.ts';
-import { changed, connectionOnPort, epoch, heartbeat, join, leaders, leave, listOffsets, offsetFetch, range, sync } from '../group-lab.ts';
-import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
-import { batch, commit, produce } from '../traffic-lab.ts';
-import { type Capture, findingsIn } from './scene.ts';
+import { commits, commitsAll, consumerConnection, endAt, everySecond, keepsUp, outOfRange, reads } from '../../consumer-lab.ts';
+import {
+  changed,
+  connectionOnPort,
+  epoch,
+  heartbeat,
+  join,
+  leaders,
+  leave,
+  listOffsets,
+  offsetFetch,
+  range,
+  sync,
+} from '../../group-lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../../lab.ts';
+import { batch, commit, produce } from '../../traffic-lab.ts';
+import { type Capture, findingsIn } from '../scene.ts';
 
 // Whether a consumer that makes no progress is a problem, a notice or nothing, on both sides of each threshold.
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { everySecond, reads } from '../consumer-lab.ts';
-import { changed, connectionOnPort, join, leaders, offsetFetch, range } from '../group-lab.ts';
-import type { ScriptedConnection, ScriptedExchange } from '../lab.ts';
-import { batch, fetch, produce } from '../traffic-lab.ts';
-import { findingsIn } from './scene.ts';
+import { everySecond, reads } from '../../consumer-lab.ts';
+import { changed, connectionOnPort, join, leaders, offsetFetch, range } from '../../group-lab.ts';
+import type { ScriptedConnection, ScriptedExchange } from '../../lab.ts';
+import { batch, fetch, produce } from '../../traffic-lab.ts';
+import { findingsIn } from '../scene.ts';
 
 function readsFrom(at: number, place: string, offset: number, records: number): ScriptedExchange {
   const returned = { highWatermark: offset + records, records: records > 0 ? [batch(records, { offset })] : [] };

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { consumerConnection, everySecond, reads } from '../consumer-lab.ts';
-import { changed, connectionOnPort, heartbeat, join, leave, range } from '../group-lab.ts';
-import type { ScriptedConnection } from '../lab.ts';
-import { commit } from '../traffic-lab.ts';
-import { findingsIn } from './scene.ts';
+import { consumerConnection, everySecond, reads } from '../../consumer-lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leave, range } from '../../group-lab.ts';
+import type { ScriptedConnection } from '../../lab.ts';
+import { commit } from '../../traffic-lab.ts';
+import { findingsIn } from '../scene.ts';
 
 // Whether a partition that a consumer fetches but doesn't commit is a problem, a notice or nothing.
 

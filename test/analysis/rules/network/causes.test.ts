@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { CAUSES, type Cause, SIGNS, type Sign, type SignName } from '../../../src/analysis/inference/network/causes.ts';
-import { pathFaults } from '../../../src/analysis/inference/network/path-faults.ts';
-import { type FindingRow, summary, trace } from '../../../src/index.ts';
-import { repeated, type ScriptOptions, scripted } from '../../helpers/tcp-script.ts';
-import { exchange, exchanges, handshake, lostSegment, on, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';
-import { modelOf } from './scene.ts';
+import { CAUSES, type Cause, SIGNS, type Sign, type SignName } from '../../../../src/analysis/inference/network/causes.ts';
+import { pathFaults } from '../../../../src/analysis/inference/network/path-faults.ts';
+import { type FindingRow, summary, trace } from '../../../../src/index.ts';
+import { repeated, type ScriptOptions, scripted } from '../../../helpers/tcp-script.ts';
+import { exchange, exchanges, handshake, lostSegment, on, spuriousProbe, timeouts } from '../../../helpers/tcp-situations.ts';
+import { modelOf } from '../scene.ts';
 
 type Rows = readonly (readonly string[])[];
 

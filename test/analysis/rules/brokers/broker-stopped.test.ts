@@ -1,7 +1,7 @@
 import test from 'ava';
-import { scripted } from '../../helpers/tcp-script.ts';
-import { exchanges, on } from '../../helpers/tcp-situations.ts';
-import { findingsIn } from './scene.ts';
+import { scripted } from '../../../helpers/tcp-script.ts';
+import { exchanges, on } from '../../../helpers/tcp-situations.ts';
+import { findingsIn } from '../scene.ts';
 
 const refusals = [1, 2, 3].flatMap((index) => on(`port=${41_000 + index}`, [`${2000 * index} > 0 SYN`, `${2000 * index + 2} < 0 RST`]));
 
