@@ -206,7 +206,7 @@ function isSameListener(one: Listener, other: Listener): boolean {
   return one.nodeId === other.nodeId && one.host === other.host && one.port === other.port && one.clusterId === other.clusterId;
 }
 
-function mayBeSame(oneId: string | null, otherId: string | null): boolean {
+export function mayBeSame(oneId: string | null, otherId: string | null): boolean {
   return oneId === null || otherId === null || oneId === otherId;
 }
 

@@ -1,6 +1,7 @@
 import { leastElapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
+import { mayBeSame } from './brokers.ts';
 
 /** An exchange that listed a topic. It has no client, whose id would stay in memory for as long as the topic does. */
 export type Sighting = Pick<Origin, 'apiKey' | 'server' | 'first' | 'last'>;
@@ -15,11 +16,13 @@ export interface IdChange {
   /** The last exchange with the former id, and the first one with the new id. */
   readonly from: Sighting;
   readonly to: Sighting;
+  /** The cluster of the server that gave the new id, at that time. A load balancer may lead to another one with each connection. */
+  readonly clusterId: string | null;
   /** The former id came back for good. So the two ids were seen in the wrong order, or in two clusters with the same cluster id. */
   isRefuted: boolean;
 }
 
 /** Whether an exchange with the former id may be from a broker that has not learned of the change yet. */
-export function mayLagBehind({ to }: IdChange, { last }: Sighting): boolean {
-  return !(leastElapsed(to.last, last) > PROPAGATION_MILLIS);
+export function mayLagBehind(change: IdChange, { last }: Sighting, clusterId: string | null): boolean {
+  return mayBeSame(clusterId, change.clusterId) && !(leastElapsed(change.to.last, last) > PROPAGATION_MILLIS);
 }

@@ -116,7 +116,7 @@ export class Topics extends PerClusterStore {
   /** Whether an exchange is about a topic that has since been created again, as a lagging broker still lists it. */
   isFormerId(id: string, seen: Sighting): boolean {
     const change = this.#byFormerId.get(id);
-    return change !== undefined && mayLagBehind(change, seen);
+    return change !== undefined && mayLagBehind(change, seen, this.brokers.clusterOf(seen.server));
   }
 
   /** The name of a topic, or its id if no name is known so far. */
@@ -309,7 +309,8 @@ export class Topics extends PerClusterStore {
     const reversed = this.#byFormerId.get(id);
     if (reversed !== undefined) reversed.isRefuted = true;
     if (known.idSeen !== null) {
-      const change = { topic: known.topic, from: known.idSeen, to, isRefuted: reversed !== undefined };
+      const clusterId = this.brokers.clusterOf(to.server);
+      const change = { topic: known.topic, from: known.idSeen, to, clusterId, isRefuted: reversed !== undefined };
       if (!change.isRefuted) this.idChanges.push(change);
       this.#byFormerId.set(formerId, change);
     }

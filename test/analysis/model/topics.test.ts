@@ -46,6 +46,17 @@ test('a topic with another id behind a load balancer for two clusters was not cr
   t.deepEqual(codes, ['address-shared']);
 });
 
+test('behind a load balancer for two clusters, the topic of each keeps its own id', async (t) => {
+  const rows = await summary('test/data/findings/load-balancer-for-two-clusters.pcap.gz');
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'topic' ? [[row.clusterId, row.topicId]] : [])),
+    [
+      ['cHJvZHVjdGlvbi1zaG9wMQ', 'Ef7zOre6S_uacZeMEOIv3A'],
+      ['c3RhZ2luZy1zaG9wLTAwMQ', 'e7OIisyUTiCc7gg0svzvFQ'],
+    ],
+  );
+});
+
 test('another leader in the same epoch is no move', async (t) => {
   t.deepEqual(await texts(connectionFrom('a', [ordersMetadata(0)]), connectionFrom('b', [ordersMetadata(5, { leaderId: 2 })])), []);
 });
