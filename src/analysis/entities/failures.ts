@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
 import { elapsed, inOrder, isAfter } from '../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
@@ -67,9 +67,10 @@ export function resourceOfFailure({ resource, topic, group }: Failure): AnyResou
   return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
 }
 
-/** The brokers that returned the first and the latest error of each episode. */
+/** The brokers that returned these errors. */
 export function brokersOf(cluster: Cluster, failures: readonly Failure[]): Broker[] {
-  return [...new Set(failures.flatMap(({ broker, latest }) => [broker, brokerAt(cluster, latest.server)]))];
+  const servers = failures.flatMap(({ origin, otherServers }) => [origin.server, ...(otherServers ?? [])]);
+  return unique(servers, (server) => brokerAt(cluster, server));
 }
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */

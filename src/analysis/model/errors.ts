@@ -3,6 +3,7 @@ import type { Software } from '../../contract/profile-row.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { elapsed, isAfter } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
+import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
@@ -90,6 +91,8 @@ export class Failure {
   /** The length of the latest series of errors without a success in between. */
   runCount = 0;
   latest: Origin;
+  /** The servers that returned the error too, apart from that of `origin`. Null if there are none, which is usual. */
+  otherServers: Server[] | null = null;
   #runSince: PacketPosition;
   #failing: Set<number> | null = null;
 
@@ -114,6 +117,8 @@ export class Failure {
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
     if (!isAfter(this.last, origin.last)) this.latest = origin;
     if (this.recovered !== null) [this.#runSince, this.runCount, this.recovered] = [this.last, 0, null];
+    if (origin.server !== this.origin.server && !this.otherServers?.includes(origin.server))
+      this.otherServers = [...(this.otherServers ?? []), origin.server];
     this.isResent = false;
     this.comparableSuccess = null;
     this.count++;

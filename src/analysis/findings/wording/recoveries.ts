@@ -8,9 +8,10 @@ import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { type Failure, seriesOf } from '../../entities/failures.ts';
+import { brokersOf, type Failure, seriesOf } from '../../entities/failures.ts';
 import { dataPathApis } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { sizeErrors } from '../../model/errors.ts';
 import * as say from '../say.ts';
 
 /** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */
@@ -36,9 +37,11 @@ export function successSentence(cluster: Cluster, failures: readonly Failure[], 
   if (relapseMillis > 0 && elapsed(last, end) < QUIET_FACTOR * relapseMillis)
     return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(cluster, last, end)}`;
   if (latest.some(({ code }) => contentErrors.has(code))) return plain('other requests were accepted, but their content may have differed');
-  const otherBrokers = latest.flatMap(({ latest: failed, comparableSuccess: success }) => {
-    const broker = success && brokerAt(cluster, success.server);
-    return broker && broker !== brokerAt(cluster, failed.server) ? broker : [];
+  const otherBrokers = latest.flatMap((failure) => {
+    const broker = failure.comparableSuccess && brokerAt(cluster, failure.comparableSuccess.server);
+    // The large batch that was accepted after a size error may be for any partition, so it needn't go to the broker that refused last.
+    const refusing = sizeErrors.has(failure.code) ? brokersOf(cluster, [failure]) : [brokerAt(cluster, failure.latest.server)];
+    return broker && !refusing.includes(broker) ? broker : [];
   });
   const clients = say.plural(unique(failures, ({ origin }) => origin.client).length, 'client');
   if (otherBrokers.length > 0) return message`the ${clients} then succeeded at ${say.brokers(otherBrokers)} instead`;
