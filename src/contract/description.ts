@@ -24,8 +24,10 @@ export type DescribeRow = FindingRow | LastValueRow | HistoryRow | ProfileRow | 
 /** A page of `describe`. It is for people, and not part of the output contract. The HTML report has its own kind of `Text`. */
 export interface DescribePage<Text = Message> {
   readonly title: Text;
-  /** The lines below the title. */
-  readonly introduction: readonly Text[];
+  /** The line below the title; may be empty. */
+  readonly introduction: Text;
+  /** A sentence that follows the time of the capture. */
+  readonly captureNote?: Text | undefined;
   /** What the capture lacks. */
   readonly caveats?: readonly Text[];
   readonly sections: readonly Section<Text>[];

@@ -161,10 +161,10 @@ linuxTest('a name that a topic and a group share gets a command for each', async
 test('in a pipe, a subject without rows is sent to its page', async (t) => {
   const file = scratchFile(t, 'a.pcap', captureOf({ script: [apiVersions(0, 'java', '1')] }));
   for (const [capture = '', words, note] of [
-    [file, ['broker', '1'], /--resource broker:1 has no rows\.\nIts facts are only on its page: use -f table\./],
+    [file, ['broker', '1'], /: broker 1 has no rows\.\nIts facts are only on its page: use -f table\./],
     [file, ['broker', '1', '--rows', 'lag'], /use -f table without --rows\./],
-    [INCIDENT, ['client', 'billing', '--key', 'none'], /--client-id billing has no rows for that key\./],
-    [INCIDENT, ['broker', '7'], /Nothing matches --resource broker:7\./],
+    [INCIDENT, ['client', 'billing', '--key', 'none'], /: client billing has no rows for that key\./],
+    [INCIDENT, ['broker', '7'], /Nothing matches broker 7\./],
   ] as const) {
     const { code, stdout, stderr } = await runCli(['describe', ...words, capture]);
     t.deepEqual([code, stdout], [0, '']);

@@ -14,7 +14,7 @@ function linesOf<Text extends readonly unknown[]>(page: Omit<DescribePage<Text>,
     (section) => section.title !== 'Keys and values' && (section.absent !== undefined || !isBlank(section)),
   );
   return [
-    ...[page.title, ...page.introduction, ...(page.caveats ?? [])].map(textOf),
+    ...[page.title, page.introduction, ...(page.captureNote ? [page.captureNote] : []), ...(page.caveats ?? [])].map(textOf),
     ...sections.flatMap(({ title, note, absent, columns = [], rows = [], facts = [], omittedLines }) => [
       [title, note && textOf(note), absent, omittedLines].join(' | '),
       columns.map(({ heading }) => heading).join(' | '),

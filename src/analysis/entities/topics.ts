@@ -48,6 +48,11 @@ export class Topic {
     return likelyTopics(this.#cluster).get(this) ?? this;
   }
 
+  /** Whether {@link likely} is a guess. */
+  get hasGuessedName(): boolean {
+    return this.likely !== this;
+  }
+
   get partitionCount(): number | null {
     return this.#cluster.topics.partitionCount(this.name, this.#seenAt);
   }

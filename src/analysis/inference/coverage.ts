@@ -61,6 +61,13 @@ export function lacksOneDirection(cluster: Cluster, connection: Connection): boo
   return outcome !== 'refused' && outcome !== 'unanswered' && oneWayPaths(cluster).has(`${peerHost(connection)} ${server.address}`);
 }
 
+/** What is left of the exchanges if the whole capture lacks one direction; otherwise null. */
+export function onlyCapturedSide(cluster: Cluster): 'requests' | 'responses' | null {
+  const { requests = 0, responses = 0 } = cluster.capture.record?.frames ?? {};
+  if (requests > 0 === responses > 0 || !tcpConnections(cluster).some((each) => lacksOneDirection(cluster, each))) return null;
+  return requests > 0 ? 'requests' : 'responses';
+}
+
 /** A sentence for the findings about a server that {@link lacksTcpEvidence}. */
 export const NO_TCP_EVIDENCE = message`the capture lacks the TCP evidence to tell the broker from the network`;
 

@@ -1,9 +1,17 @@
+import { many } from '../../base/text/quantities.ts';
 import { allDescriptions } from '../../configs/writes.ts';
 import type { UnseenRow } from '../../contract/rows.ts';
 import { hidesTraffic, totalOf, type Unread, undecryptedConnections } from '../../contract/unread.ts';
 import { unreadTexts } from '../../contract/unread-words.ts';
 import { unreadData } from '../entities/connections.ts';
+import { onlyCapturedSide } from '../inference/coverage.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { Scope } from '../scope/scope.ts';
+
+const ONE_SIDE_TEXTS = {
+  requests: "Incomplete capture: it has only the requests, so it can't show errors or what clients received",
+  responses: "Incomplete capture: it has only the responses, which can't be decoded without their requests",
+};
 
 export function unseen(reason: UnseenRow['reason'], count: number, explanation: string): UnseenRow {
   return { type: 'unseen', reason, count, explanation };
@@ -15,24 +23,32 @@ function unreadRow(reason: UnseenRow['reason'], unread: readonly Unread[]): Unse
 
 /** The reasons why a result about configs may be incomplete. */
 export function unseenRows(scope: Scope): UnseenRow[] {
-  const { capture, limits, configs } = scope.cluster;
-  const { record } = capture;
+  return [...unreadRows(scope.cluster), ...unconfirmedWriteRows(scope)];
+}
+
+/** What is missing from the capture, or could not be read. */
+export function unreadRows(cluster: Cluster): UnseenRow[] {
+  const { record } = cluster.capture;
   if (record === null || record.packets === 0) return [unseen('no-packets', 0, 'The capture has no packets')];
-  const rows = Array.from(limits.dropped, ([what, count]) =>
+  const rows = Array.from(cluster.limits.dropped, ([what, count]) =>
     unseen('limit', count, `A limit was reached, and ${count} ${what} were dropped: narrow the question with --resource or --since`),
   );
-  const unread = unreadData(scope.cluster).filter(hidesTraffic);
+  const unread = unreadData(cluster).filter(hidesTraffic);
   const encrypted = undecryptedConnections(unread);
   if (encrypted.length > 0) rows.push(unreadRow('encrypted', encrypted));
   else if (record.connections.kafka === 0) rows.push(unseen('no-kafka', 0, 'The capture has no Kafka traffic'));
   const others = unread.filter((each) => each.diagnostic !== 'answer-limited' && !encrypted.includes(each));
-  if (others.length > 0) rows.push(unreadRow('lost', others));
-  const open = configs.writes().filter((write) => write.errorCode === null && !write.validateOnly && scope.hasRequest(write)).length;
-  if (open > 0)
-    rows.push(
-      unseen('lost', open, `Alterations with an unknown result, which may have taken effect: ${open} (see summary --rows alteration)`),
-    );
+  const onlySide = onlyCapturedSide(cluster);
+  if (onlySide !== null) rows.push(unseen('lost', totalOf(others).count, ONE_SIDE_TEXTS[onlySide]));
+  else if (others.length > 0) rows.push(unreadRow('lost', others));
   return rows;
+}
+
+export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
+  const writes = scope.cluster.configs.writes();
+  const { length } = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.hasRequest(write));
+  const explanation = `${many(length, 'config change')} may have taken effect, but no response was seen (see summary --rows alteration)`;
+  return length === 0 ? [] : [unseen('lost', length, explanation)];
 }
 
 /** A `no-configs` row if the capture has Kafka traffic, but no client read or wrote a config that matches the filter. */

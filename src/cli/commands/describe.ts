@@ -1,9 +1,12 @@
 import { NO_STYLE } from '../../analysis/queries/describe/page-facts.ts';
+import { unwrapped } from '../../base/text/no-break.ts';
 import { SECTION_ROWS } from '../../contract/description.ts';
 import { type Message, messageText } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
+import type { Filter } from '../../filters/filter.ts';
 import { type DescribeAnswer, describeAnswer } from '../../library/describe.ts';
 import { describeKey } from '../../output/explain/key-docs/index.ts';
+import { commandText } from '../../output/shell.ts';
 import { showDescription } from '../../output/tables/description.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
 import type { Arguments } from '../arguments/command.ts';
@@ -27,7 +30,7 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
     if (found === null) return;
     const settings = answerSettings({ ...parsed, ...found } as Parsed);
     const answer = { ...describeAnswer(run.inputs.names, settings, isForPages), isRepeat: parsed.subject !== undefined };
-    if (isForPages) return printPages(run, parsed, answer, await run.read(answer));
+    if (isForPages) return printPages(run, { ...parsed, subject: given.subject }, answer, await run.read(answer));
     let isEmpty = true;
     function* rows(record: SummaryRecord) {
       for (const row of answer.rows(record)) {
@@ -37,10 +40,10 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
       if (!isEmpty || !answer.subject || isUnreadable(record)) return;
       const hasPage = answer.pages(record, NO_STYLE).length > 0;
       const onlyOnPage = [
-        `${filterText(answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
+        `${subjectText(given, answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
         `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,
       ];
-      run.note(hasPage ? onlyOnPage : nothingMatches(answer.subject, record, run, answer.missingGroupHints()));
+      run.note(hasPage ? onlyOnPage : missingSubjectLines(run, given, answer, record));
     }
     await printAnswer(run, parsed, { ...answer, rows }, () => '');
   });
@@ -55,6 +58,16 @@ function withSubject({ subject, ...parsed }: Parsed, { stdin }: Streams): Parsed
   if (kind === null) return hasCapture && !hasOption ? { ...parsed, subject } : { ...parsed, inputs: [name, ...parsed.inputs] };
   if (hasOption) throw new UsageError(`describe takes one subject: leave out either ${kind} ${name} or the option that names another`);
   return { ...parsed, ...filterFor(kind, name) } as Parsed;
+}
+
+/** The subject as the user gave it: `broker 1`, or `--resource broker:1`. */
+function subjectText({ subject }: Parsed, filter: Filter, run: Run): string {
+  return subject?.kind ? unwrapped(commandText([subject.kind, run.redactor ? 'NAME' : subject.name])) : filterText(filter, run);
+}
+
+function missingSubjectLines(run: Run, given: Parsed, answer: DescribeAnswer, record: SummaryRecord): string[] {
+  const { subject } = answer;
+  return subject === null ? [] : nothingMatches(subject, record, run, answer.missingGroupHints(), subjectText(given, subject, run));
 }
 
 async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, record: SummaryRecord): Promise<void> {
@@ -73,7 +86,7 @@ async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, reco
     span: `${cells.times.isPart ? 'Part of the capture' : 'Capture'}: ${cells.times.span()}`,
     text: (message: Message) => run.redactor?.message(message) ?? messageText(message),
   };
-  const missing = pages.length === 0 && answer.subject ? nothingMatches(answer.subject, record, run, answer.missingGroupHints()) : [];
+  const missing = pages.length === 0 ? missingSubjectLines(run, parsed, answer, record) : [];
   const texts = pages.map((page) => showDescription(page, view, printer, cells));
   run.writer.buffer.utf8(texts.join('\n') + missing.map((line) => printer.text(cells.plain(line))).join(''));
   run.writer.recordEnded();

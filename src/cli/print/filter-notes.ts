@@ -61,13 +61,19 @@ export function noMatchLines(scope: Scope, run: Run): string[] {
   return nothingMatches(filter, record, run, isNameMissing ? scope.missingGroupHints() : []);
 }
 
-/** `groupHints` are printed if the filter names a group. */
-export function nothingMatches(filter: Filter, record: SummaryRecord, run: Run, groupHints: readonly Message[]): string[] {
+/** `groupHints` are printed if the filter names a group. `asked` is the filter as the user gave it. */
+export function nothingMatches(
+  filter: Filter,
+  record: SummaryRecord,
+  run: Run,
+  groupHints: readonly Message[],
+  asked = filterText(filter, run),
+): string[] {
   const undecrypted = filter.isNetworkOnly ? [] : undecryptedNote(record.unread, run);
   const namesGroup = filter.options.group !== undefined || /(^|,)group:/i.test(filter.options.resource ?? '');
   return [
     ...undecrypted,
-    `Nothing matches ${filterText(filter, run)}${undecrypted.length === 0 ? '' : ' in what could be read'}.`,
+    `Nothing matches ${asked}${undecrypted.length === 0 ? '' : ' in what could be read'}.`,
     ...filterHints(filter, record, run),
     ...(namesGroup ? groupHints.map((hint) => run.redactor?.message(hint) ?? messageText(hint)) : []),
   ];

@@ -1,4 +1,3 @@
-import { indexed } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
 import { absenceText, type DescribePage, isBlank, type Section } from '../../contract/description.ts';
 import type { Message } from '../../contract/message.ts';
@@ -15,7 +14,8 @@ export interface DescriptionView {
 /** A page of `describe`. */
 export function showDescription(page: DescribePage, view: DescriptionView, printer: TablePrinter, cells: Cells): string {
   const title = view.text(page.title);
-  const introduction = [...page.introduction.map(view.text), view.span].filter((text) => text !== '');
+  const capture = page.captureNote ? `${view.span}. ${view.text(page.captureNote)}` : view.span;
+  const introduction = [view.text(page.introduction), capture].filter((text) => text !== '');
   const head = [
     cells.heading(title.charAt(0).toUpperCase() + title.slice(1)),
     ...introduction.map((text) => cells.muted(text)),
@@ -25,9 +25,7 @@ export function showDescription(page: DescribePage, view: DescriptionView, print
   const sections = page.sections.map((section) =>
     section === absent[0] ? printer.text(cells.plain(absenceText(absent))) : sectionText(section, view, printer, cells),
   );
-  // One page of each kind.
-  const related = Array.from(indexed(page.related, ([option]) => option).values(), ([first]) => first);
-  const commands = related.flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
+  const commands = page.related.flatMap((words) => cells.commandUnlessRedacted(['describe', ...words], 'Related: '));
   return joined([head.map((cell) => printer.text(cell)).join(''), ...sections, commands.map((cell) => printer.text(cell)).join('')]);
 }
 

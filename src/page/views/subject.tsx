@@ -61,13 +61,13 @@ function Command({ label, words }: { readonly label: string; readonly words: rea
   );
 }
 
-function Content({ title, introduction, caveats = [], sections, related, see }: PageContent & Pick<SubjectPage, 'see'>) {
+function Content({ title, introduction, captureNote = [], caveats = [], sections, related, see }: PageContent & Pick<SubjectPage, 'see'>) {
   const { report, axis } = usePage();
   const absent = sections.filter((section) => section.absent !== undefined);
   return (
     <>
       <Title text={title} />
-      <Paragraphs texts={introduction} kind="soft" />
+      <Paragraphs texts={[introduction, captureNote].filter(({ length }) => length > 0)} kind="soft" />
       {report.edges.length > 0 && <p class="soft">{`${day(axis.start)}, ${spanText(axis)} UTC`}</p>}
       {report.isFiltered && <p class="soft">This page counts all exchanges of that time. The report's other filters don't apply to it.</p>}
       <Paragraphs texts={caveats} kind="notable" />

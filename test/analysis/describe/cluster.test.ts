@@ -262,13 +262,13 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'a broker that is only a replica',
     SHOP,
     [shop(changed(ordersMetadata(0), {}, { brokers: [{ nodeId: 1, host: '10.0.0.1', port: 9092, rack: null }] }))],
-    /1 of the cluster's 3 brokers/,
+    /no request to brokers 2 and 3/,
   ],
   [
     'a leader that only its followers are seen to use',
     ORDERS,
     [follower(2, ordersMetadata(0), follows(1, 0))],
-    /doesn't fully cover this topic's leader, broker 1: .* only those from another broker's host/,
+    /has requests to broker 1 \(partition leader\) only from other brokers' hosts/,
   ],
   [
     'disks',
@@ -334,7 +334,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     /Followers|timestamps|Leader changes|Reassign|ISRs/,
   ],
   ['the age of records', SHOP, [shop(aged(1, 100), aged(2, 700), aged(3, 900))], /was 70\d ms old \(median; at most 900 ms\)/],
-  ['no age for a clock that is ahead', SHOP, [shop(aged(1, 100), aged(2, -700))], /never seen to ask for Metadata/, / old /],
+  ['no age for a clock that is ahead', SHOP, [shop(aged(1, 100), aged(2, -700))], /no Metadata request from it/, / old /],
   [
     'overlapping waits once',
     SHOP,

@@ -186,10 +186,7 @@ for (const [name, timeout] of [
 test.serial('auto.offset.reset is said not to apply only if the committed offset was in range', async (t) => {
   const offsets = async (...script: ScriptedExchange[]) =>
     textOf(await page(t, BILLING, consumerConnection(join(1, 1), offsetFetch(2, 5), script)), 'Offsets');
-  t.regex(
-    await offsets(reads(3, 5, 4, 9)),
-    /resumed from the committed offsets of partition 0 of topic "orders", so .* did not apply\.(?! These)/,
-  );
+  t.regex(await offsets(reads(3, 5, 4, 9)), /resumed from the committed offsets, so .* did not apply\.(?! These)/);
   t.notRegex(await offsets(outOfRange(3, 5), reads(4, 20, 4, 24)), /did not apply/);
 });
 

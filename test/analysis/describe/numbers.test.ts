@@ -303,23 +303,23 @@ const logDirs = { results: [{ errorCode: 0, logDir: '/data', topics: [{ name: 's
 /** A title, the options, the capture, what the page says, and what it doesn't. */
 const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
   [
-    'a page says that all leaders are in the capture',
+    'a page has no caveat if all leaders are in the capture',
     ORDERS,
     [shop(leaders(0, 1, 2)), atBroker2(heartbeat(1))],
-    /requests to each of this topic's 2 leaders\./,
+    /^Capture: .*\n\nFindings/m,
   ],
   [
     'a page says which leader is not in the capture',
     ORDERS,
     [shop(leaders(0, 1, 2))],
-    /requests to 1 of this topic's 2 leaders, but none to broker 2\./,
+    /The capture has no request to broker 2 \(partition leader\)\./,
   ],
-  ['a page says that the leaders are not known', ORDERS, [shop(writes(0, 0))], /may not show all of this topic's partitions and leaders\./],
+  ['a page says that the leaders are not known', ORDERS, [shop(writes(0, 0))], /may not show all partitions and their leaders\./],
   [
     'a page says that the coordinator is not in the capture',
     BILLING,
     [shop(leaders(0, 1), coordinator, describe(1, 'group:billing', []))],
-    /no request to the group's coordinator, broker 2\./,
+    /no request to broker 2 \(coordinator\)\./,
   ],
   [
     'the page of a broker outside the capture says so',
@@ -331,7 +331,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'a broker that may have been reached at another address is not called absent',
     ORDERS,
     [shop(ordersMetadata(0, { host: 'kafka-N' }), heartbeat(1))],
-    /it does have requests to 10\.0\.0\.1:9092, whose node id was not seen/,
+    /unless at an address whose node id was not seen: 10\.0\.0\.1:9092/,
   ],
   [
     'a log that grows without a writer says that the writer is not in the capture',
@@ -343,7 +343,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'errors are counted in the time window',
     [...ORDERS, '--until', '+3.5s'],
     [shop(...range(30).map(refused))],
-    /: 4 responses from broker \S+ to client "shop", for up to 8 records/,
+    /: 4 responses from broker \S+ to client "shop"\. They refused 8 records, including any retries/,
   ],
   ['the head has the partitions of the time window', [...ORDERS, '--until', '+10s'], grows, /^2 partitions, 2 replicas/m],
   ['an open transaction is named in its own topic', ['--topic', 'refunds'], [transactions], /one open at the end/],

@@ -37,7 +37,7 @@ test.serial('a value that was set after the last response is marked, and --until
   t.regex(textOf(await page(t, ORDERS, { script }), 'Configs'), /retention\.ms 2000 \(2 s\) set on the topic, not read back/);
   const earlier = await page(t, [...ORDERS, '--until', '+3s'], { script });
   t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic How long/);
-  t.regex(earlier, /^Findings +none, but only known faults are checked.*\nNo unusual errors, admin changes, writes or reads were seen\.$/m);
+  t.regex(earlier, /^Findings +none, which does not rule out a problem.*\nNo unusual errors, admin changes, writes or reads were seen\.$/m);
 });
 
 test.serial('NDJSON has a lastValue row for each resource and key', async (t) => {

@@ -49,12 +49,16 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   };
 }
 
-/** The values that the configs which decide an error had when it began. `failures` have one API and one error code. */
+/**
+ * The values that the configs which decide an error had when it began. `failures` have one API and one error code. If they have one topic,
+ * the caller names it.
+ */
 export function errorConfigSentences(cluster: Cluster, failures: NonEmpty<Failure>): Message[] {
   const [{ origin, code }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
   const place = { cluster, at: origin.last, server: origin.server };
-  return configsOfError(origin.apiKey, code).flatMap((key) => valueSentences(key, topics, place));
+  const isTopicNamed = new Set(topics).size === 1;
+  return configsOfError(origin.apiKey, code).flatMap((key) => valueSentences(key, topics, place, isTopicNamed));
 }
 
 /**
@@ -72,7 +76,7 @@ interface Place {
 }
 
 /** One sentence for each distinct value of a key; none if the capture lacks the key. */
-function valueSentences(key: string, topics: readonly Topic[], place: Place): Message[] {
+function valueSentences(key: string, topics: readonly Topic[], place: Place, isTopicNamed = false): Message[] {
   // If clients have a config of the same name, the finding may mean that one, so don't show the broker's value.
   if (configKeys().get(key)?.some(isClientKey) !== false) return [];
   const topicKey = configKey(TOPIC, key);
@@ -84,9 +88,10 @@ function valueSentences(key: string, topics: readonly Topic[], place: Place): Me
   });
   if (found.length === 0)
     return brokerSentences(topicKey.fallbacks[0] ?? '', place).map((sentence) => message`${sentence}, which a topic may override`);
-  return grouped(found, ({ value }) => messageText(value)).map(
-    (alike) => message`for ${resourcesMessage(alike)}, ${say.configKey(key)} was ${alike[0].value}`,
-  );
+  return grouped(found, ({ value }) => messageText(value)).map((alike) => {
+    const fact = message`${say.configKey(key)} was ${alike[0].value}`;
+    return isTopicNamed ? fact : message`for ${resourcesMessage(alike)}, ${fact}`;
+  });
 }
 
 /** A sentence on the value at the broker that responded, or else the cluster default, or else the value at another broker. */

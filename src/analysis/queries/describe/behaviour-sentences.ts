@@ -37,7 +37,7 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
         : message`${share(sum('producesDuringFetch'), PRODUCE)} were sent behind a waiting Fetch, which a broker answers first`),
     refreshes.length > 0
       ? message`it last asked for Metadata at ${facts.when(spanOf(refreshes).last)}${forAllTopics}`
-      : plain('it was never seen to ask for Metadata'),
+      : plain('the capture has no Metadata request from it'),
     ofApi(DESCRIBE_CONFIGS).length > 0 && message`${share(sum('forAllKeys'), DESCRIBE_CONFIGS)} were for all keys`,
   ];
 }

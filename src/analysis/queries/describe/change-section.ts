@@ -49,12 +49,13 @@ const changesAbout = lookup(
   ({ resource, server, by }, facts) => keysOfWrite(facts, resource, server, by),
 );
 
-/** The creations of topics, and the writes that were refused or only validated. */
+/** The creations of topics, and the writes that no change stands for: those that were refused, only validated, or got no response. */
 const otherWritesAbout = lookup(
-  ({ cluster, scope }) =>
-    cluster.configs
-      .writes()
-      .filter((write) => (isCreation(write) || (!isAccepted(write) && write.errorCode !== null)) && scope.overlaps(write.first)),
+  ({ cluster: { configs }, scope }) => {
+    const applied = new Set(configs.changes().map(({ by }) => by));
+    const isOther = (write: ConfigWrite) => isCreation(write) || !(isAccepted(write) || (write.errorCode === null && applied.has(write)));
+    return configs.writes().filter((write) => isOther(write) && scope.overlaps(write.first));
+  },
   (write, facts) => keysOfWrite(facts, write.resource, write.server, write),
 );
 
@@ -77,7 +78,7 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
     ...loggedTopicEvents(facts, subjects),
   ];
   return events.length === 0
-    ? { title: 'Changes', absent: subjects.brokers.length > 0 ? 'changes of its configs' : 'admin changes' }
+    ? { title: 'Changes', absent: subjects.brokers.length > 0 ? 'config changes' : 'admin changes' }
     : eventSection(facts, 'Changes', events);
 }
 
@@ -174,7 +175,8 @@ function writeSentences({ cluster, options }: PageFacts, writes: NonEmpty<Config
   const times = repeatsOf(writes.length, unique(writes, (each) => each.resource.name).length);
   return [
     message`${actor(write)} ${verb} ${resourcesMessage(writes)}${asked.length > 0 ? message` (${asked})` : ''}${times}`,
-    errorCode === null ? plain('no response was seen') : errorCode !== 0 && message`the broker answered ${say.error(errorCode)}`,
+    errorCode === null && message`no response was seen${validateOnly ? '' : ', so this may have taken effect'}`,
+    errorCode !== null && errorCode !== 0 && message`the broker answered ${say.error(errorCode)}`,
     validateOnly && plain('the request was only a validation'),
   ];
 }

@@ -1,21 +1,22 @@
 import type { Configured } from '../../../configs/last-values.ts';
 import type { DescribePage, DescribeRow } from '../../../contract/description.ts';
-import { plain } from '../../../contract/message.ts';
+import { message, plain } from '../../../contract/message.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
+import * as say from '../../findings/say.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { hostText } from '../host-text.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { involves } from '../replicas.ts';
 import { historyRows } from '../timeline.ts';
 import { TrafficQuery } from '../traffic.ts';
-import { unseenCaveats } from './coverage.ts';
 import { indexPage } from './index-page.ts';
 import { configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
 import { type DescribeOptions, NO_STYLE, PageFacts, type PageStyle } from './page-facts.ts';
 import { pageOf } from './pages.ts';
 import { findingsAbout } from './problem-sections.ts';
-import { chosenSubjects, NO_SUBJECTS, type Subjects, subjectsOfPages, unidentifiedBroker } from './subjects.ts';
+import { firstOfEachKind, pagesWithTrouble } from './related-pages.ts';
+import { brokerOption, chosenSubjects, NO_SUBJECTS, type Subjects, subjectsOfPages, unidentifiedBrokers } from './subjects.ts';
 
 function isChosenResource(choice: SubjectChoice, type: number, name: string): boolean {
   return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));
@@ -27,21 +28,41 @@ function chosenResources({ cluster }: PageFacts, choice: SubjectChoice): Configu
 
 /** The pages for a choice: one for each cluster that has its subject, or an index. None if nothing matches. */
 export function describePages(options: DescribeOptions, choice: SubjectChoice, style: PageStyle): DescribePage[] {
-  const facts = new PageFacts(options, style);
+  return chosenPages(new PageFacts(options, style), choice).map((page) => ({ ...page, related: firstOfEachKind(page.related) }));
+}
+
+function chosenPages(facts: PageFacts, choice: SubjectChoice): DescribePage[] {
   const subjects = chosenSubjects(facts, choice);
   const pages = choice.filter && subjectsOfPages(subjects, choice);
-  const caveats = unseenCaveats(facts);
-  const withCaveats = (page: DescribePage) => ({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] });
-  if (pages) return pages.map((each) => withCaveats(pageOf(facts, each)));
+  if (pages) return pages.map((each) => subjectPage(facts, each));
   const resources = chosenResources(facts, choice);
-  const broker =
-    /^broker:\d+$/i.test(choice.filter?.options.resource ?? '') && resources.length === 0 ? unidentifiedBroker(facts) : undefined;
-  if (broker) {
-    caveats.unshift(plain('This is the only broker in the capture. Its id was not seen, so it may not be the one that you asked for.'));
-    return [withCaveats(pageOf(facts, { ...NO_SUBJECTS, brokers: [broker] }))];
-  }
   const isEmpty = resources.length === 0 && Object.values(subjects).every(({ length }) => length === 0);
-  return isEmpty && choice.filter ? [] : [withCaveats(indexPage(facts, subjects, resources, choice.filter !== null))];
+  if (!isEmpty || choice.filter === null) return [indexPage(facts, subjects, resources, choice.filter !== null)];
+  const isByNodeId = /^broker:\d+$/i.test(choice.filter.options.resource ?? '');
+  return isByNodeId ? unidentifiedBrokerPages(facts) : [];
+}
+
+function subjectPage(facts: PageFacts, subjects: Subjects): DescribePage {
+  const page = pageOf(facts, subjects);
+  return { ...page, related: pagesWithTrouble(facts, page) };
+}
+
+/** For a node id in a capture that shows none: the page of its only broker, or a list of its brokers. */
+function unidentifiedBrokerPages(facts: PageFacts): DescribePage[] {
+  const brokers = unidentifiedBrokers(facts);
+  if (brokers.length === 0) return [];
+  if (brokers.length > 1)
+    return [
+      {
+        title: plain("The capture doesn't show the brokers' node ids"),
+        introduction: message`Name one of them by its address: ${say.listed(brokers.flatMap(({ servers }) => servers.map(say.server)))}.`,
+        sections: [],
+        related: brokers.map(brokerOption),
+      },
+    ];
+  const page = subjectPage(facts, { ...NO_SUBJECTS, brokers });
+  const doubt = plain('This is the only broker in the capture. Its id was not seen, so it may not be the one that you asked for.');
+  return [{ ...page, caveats: [doubt, ...(page.caveats ?? [])] }];
 }
 
 /** The rows that other commands have for the chosen subjects, and the last values of their configs. */

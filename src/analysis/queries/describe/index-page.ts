@@ -10,8 +10,9 @@ import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
+import { unconfirmedWriteRows } from '../unseen.ts';
 import { overrideSections } from './config-sections.ts';
-import { clusterCoverage, damagedExchanges, pageHead } from './coverage.ts';
+import { captureCaveats, clusterCaveats, damageCaveat, guessedNameCaveats, soleClientHostNote } from './coverage.ts';
 import { volumeOf } from './flow-sections.ts';
 import { absenceOf, isOutOfSight } from './group-sections.ts';
 import { leadershipSection } from './load-sections.ts';
@@ -21,16 +22,16 @@ import { lagColumns, lagOver } from './partition-offsets.ts';
 import { errorSection, findingSection, otherFailureSection } from './problem-sections.ts';
 import { count, quantityColumn } from './quantity.ts';
 import { abnormalSubjects } from './related-pages.ts';
-import { busiestClient, clientSection, volumeColumns } from './request-sections.ts';
+import { clientSection, volumeColumns } from './request-sections.ts';
 import { shareSection } from './share-section.ts';
-import { clientOption, groupOption, type Subjects, topicOption } from './subjects.ts';
-import { type Column, name, size, table, topicName } from './table.ts';
+import { type Subjects, topicOption } from './subjects.ts';
+import { type Column, name, sentences, size, table, topicName } from './table.ts';
 
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
 export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
   const { topics, groups, clients, brokers } = subjects;
   const chosen = new Set(topics);
-  const largest = facts.flows.find(({ topic }) => chosen.has(topic))?.topic ?? topics[0];
+  const largest = facts.flows.find(({ topic, role }) => role !== 'follower' && chosen.has(topic))?.topic ?? topics[0];
   // A server without a node id may be a controller, or another listener of a broker.
   const hasIds = brokers.some(({ nodeId }) => nodeId !== null);
   const kindOf = (broker: Broker) =>
@@ -48,18 +49,19 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];
   const point = capturePoint(facts.cluster);
+  const unconfirmedWrites = unconfirmedWriteRows(facts.scope).map(({ explanation }) => plain(explanation));
+  const trafficCaveats = [
+    ...clusterCaveats(facts, facts.serverUsages),
+    damageCaveat(facts.damagedUsages),
+    ...guessedNameCaveats(facts.flows),
+  ];
   return {
     title: isChosen ? choiceTitle(resources, counts.length > 0) : plain(point ? `Overview ${capturePointText(point)}` : 'Overview'),
-    ...(isOfConfigs
-      ? { introduction: [introduction] }
-      : pageHead(facts, introduction, [clusterCoverage(facts), ...damagedExchanges(facts.damagedUsages)], facts.flows)),
+    introduction,
+    captureNote: isOfConfigs ? undefined : soleClientHostNote(facts),
+    caveats: [...captureCaveats(facts), ...sentences([...unconfirmedWrites, ...(isOfConfigs ? [] : trafficCaveats)])],
     sections,
-    related: [
-      ...abnormalSubjects([], sections),
-      ...(largest ? [topicOption(largest)] : []),
-      ...(clients.length > 0 ? busiestClient(facts.usages).map(clientOption) : []),
-      ...groups.map(groupOption),
-    ],
+    related: [...abnormalSubjects([], sections), ...(largest ? [topicOption(largest)] : [])],
   };
 }
 

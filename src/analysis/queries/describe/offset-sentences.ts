@@ -50,11 +50,13 @@ export function resumeSentence(facts: PageFacts, readings: readonly Reading[], p
   const resumed = readings.flatMap((each) => (each.began?.reason === 'committed' && !wasReset(each) ? { ...each.began, ...each } : []));
   if (resumed.length === 0) return undefined;
   const who = say.clientOrCount(resumed.map(({ origin }) => origin.client));
-  const where = say.partitions(unique(resumed, ({ partition }) => partition));
+  const partitions = unique(resumed, ({ partition }) => partition);
+  const where =
+    partitions.length === unique(readings, ({ partition }) => partition).length ? [] : message` of ${say.partitions(partitions)}`;
   const isAtEnd = resumed.every(({ partition, offset }) => facts.logOf(partition)?.highWatermark.value === offset);
   if (page === 'client' && !isAtEnd) return undefined;
   const atEnd = isAtEnd ? message`. These offsets equal the log ends, so there was nothing to read` : [];
-  return message`${who} resumed from the committed offsets of ${where}, so ${say.configKey('auto.offset.reset')} did not apply${atEnd}`;
+  return message`${who} resumed from the committed offsets${where}, so ${say.configKey('auto.offset.reset')} did not apply${atEnd}`;
 }
 
 /** The largest of the events that some positions have, with the names of its client and its partition. */

@@ -120,7 +120,7 @@ export class PageFacts {
     this.replicas = new ReplicaQuery(scope, details.replicas, this.leaders);
     this.flows = flowsOf(cluster, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
     this.#logs = indexed(
-      [...logsOf(cluster, counts.offsets.traffic).values()].filter(({ topic }) => topic !== topic.likely),
+      [...logsOf(cluster, counts.offsets.traffic).values()].filter(({ topic }) => topic.hasGuessedName),
       likely,
     );
     this.offsets = [

@@ -11,12 +11,13 @@ import { spanOf } from '../../../origin/instants.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
-import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
-import type { Group } from '../../entities/groups.ts';
+import { type Broker, brokerAt, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
+import { type Group, groupAt } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { byService, isWorthFolding, knownIds } from '../../findings/services.ts';
+import { capturedBroker, onlyBrokerOf } from '../../inference/capture-point.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
 import { sendsPollInterval } from '../../inference/groups/poll-timeouts.ts';
 import { profileRow } from '../profiles/profiles.ts';
@@ -26,13 +27,14 @@ import { changeSection } from './change-section.ts';
 import { configSection, loggerSection } from './config-sections.ts';
 import { connectionSection } from './connection-section.ts';
 import {
-  absentBroker,
-  clusterCoverage,
-  coordinatorCoverage,
-  coordinatorsOf,
-  damagedExchanges,
-  leaderCoverage,
-  pageHead,
+  brokerCaveats,
+  captureCaveats,
+  clusterCaveats,
+  coordinatorCaveats,
+  damageCaveat,
+  guessedNameCaveats,
+  leaderCaveats,
+  soleClientHostNote,
 } from './coverage.ts';
 import { lossSection, readSection, writeSection } from './flow-sections.ts';
 import { groupMemberSections, memberSection, rebalanceSection } from './group-sections.ts';
@@ -59,7 +61,7 @@ import { abnormalSubjects } from './related-pages.ts';
 import { brokerFollowerSection, leaderChangeSection, reassignmentSection, topicFollowerSection } from './replica-sections.ts';
 import { busiestClient, clientSection, destinationSection, requestSection } from './request-sections.ts';
 import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from './subjects.ts';
-import { name, range } from './table.ts';
+import { name, range, sentences } from './table.ts';
 import { timestampSection } from './timestamp-section.ts';
 import { growthOf, keySection, partitionSection, partitionsOf, recordSection } from './topic-sections.ts';
 
@@ -81,6 +83,9 @@ export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
   return {
     ...page,
     title: say.joined(' of cluster ', page.title, !!clusterId && typed('cluster', clusterId)),
+    // The title of a client's page has its host.
+    captureNote: subjects.hosts.length === 0 ? soleClientHostNote(facts) : undefined,
+    caveats: [...captureCaveats(facts), ...(page.caveats ?? [])],
     related: [...abnormalSubjects(page.title, page.sections), ...page.related],
   };
 }
@@ -123,12 +128,8 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   const unseenWriters = { title: 'Writers', note: message`not in the capture, though the log grew by ${say.counted(growth, 'offset')}` };
   return {
     title: say.topic(topic),
-    ...pageHead(
-      facts,
-      introduction,
-      [leaderCoverage(facts, [topic], plain("this topic's")), ...damagedExchanges(facts.damagedUsages)],
-      flows,
-    ),
+    introduction,
+    caveats: sentences([...leaderCaveats(facts, [topic]), damageCaveat(facts.damagedUsages), ...guessedNameCaveats(flows)]),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, topics: [topic] }, {}, topic.clusterId),
       configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
@@ -182,15 +183,15 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     limits('poll interval', declared('max.poll.interval.ms', withPollInterval)),
     limits('rebalance timeout', declared('max.poll.interval.ms', withoutPollInterval)),
   );
-  const leaders = topics.length > 0 ? [leaderCoverage(facts, topics, plain(topics.length > 1 ? "its topics'" : "its topic's"))] : [];
   return {
-    title: say.group(group),
-    ...pageHead(
-      facts,
-      isOnlyDescribed ? onlyDescribedNote(facts, group) : introduction,
-      [coordinatorCoverage(facts, coordinators), ...leaders, ...damagedExchanges(facts.damagedUsages)],
-      flows,
-    ),
+    title: say.joined(' ', say.group(group), coordinators.length > 0 && message`(coordinator: ${say.brokers(coordinators)})`),
+    introduction: isOnlyDescribed ? onlyDescribedNote(facts, group) : introduction,
+    caveats: sentences([
+      ...coordinatorCaveats(facts, coordinators),
+      ...leaderCaveats(facts, topics),
+      damageCaveat(facts.damagedUsages),
+      ...guessedNameCaveats(flows),
+    ]),
     sections: [
       ...problemSections(
         facts,
@@ -208,6 +209,25 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     ],
     related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ origin }) => origin.client)].map(clientOption)],
   };
+}
+
+const namedCoordinators = lookup(
+  ({ details }) => [...details.coordinators.values()],
+  ({ group, server }, { cluster }) => [groupAt(cluster, group, server)],
+);
+
+/** A coordinator may have moved, so there can be several. */
+function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
+  const { cluster } = facts;
+  const servers = [
+    ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
+    ...offsetsAbout(facts, [group]).map((each) => ('server' in each ? each : each.origin).server),
+    facts.descriptionOf(group)?.origin.server ?? [],
+  ].flat();
+  return [
+    ...servers.map((server) => brokerAt(cluster, server)),
+    ...namedCoordinators(facts, [group]).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server)),
+  ];
 }
 
 /** `ConfigHelper.describeConfigs` doesn't check whether a group exists. */
@@ -255,6 +275,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   const where = hosts.length > 2 ? say.counted(hosts.length, 'host') : say.listed(hosts.map(say.host));
   const server = usages[0]?.origin.server;
   const introduction = say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages));
+  const isAtCapturePoint = capturedBroker(cluster) !== null && hosts.every((host) => onlyBrokerOf(cluster, { host }) === null);
   const work = [
     flows.length + members.length > 0 && settingSection(facts, profiles),
     flows.length === 0 && withoutFlows(usages),
@@ -267,7 +288,8 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   ];
   return {
     title: clientTitle(facts, clients, where),
-    ...pageHead(facts, introduction, [clusterCoverage(facts, usages), ...damagedExchanges(usages)], flows),
+    introduction,
+    caveats: sentences([...(isAtCapturePoint ? [] : clusterCaveats(facts, usages)), damageCaveat(usages), ...guessedNameCaveats(flows)]),
     sections: [
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
       ...(isDivided ? [serviceSection(facts, services)] : []),
@@ -318,7 +340,8 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
   const defaults = configsOf(facts, BROKER, '', clusterId);
   return {
     title: say.broker(broker),
-    ...pageHead(facts, brokerIntroduction(facts, broker), absentBroker(facts, broker)),
+    introduction: brokerIntroduction(facts, broker),
+    caveats: sentences(brokerCaveats(facts, broker)),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, {}, clusterId),
       availabilitySection(facts, broker),

@@ -12,10 +12,11 @@ import { aclMessage, explainRefusal, refusalOf } from '../../findings/wording/ac
 import { batchSizeSentence } from '../../findings/wording/batch-sizes.ts';
 import { errorConfigSentences } from '../../findings/wording/config-values.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
-import { recordsMessage } from '../../findings/wording/records.ts';
 import { outcomeSentence } from '../../findings/wording/recoveries.ts';
+import { onlyCapturedSide } from '../../inference/coverage.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { reportedErrors, routineFailures } from '../../inference/requests/triage.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Found, foldedFindings } from '../findings.ts';
 import { leaderChangeCoverage, otherFailures } from '../other-failures.ts';
@@ -73,7 +74,8 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
   const own = findingsAbout(facts, subjects, used);
   const found = (facts.style.listsAllFindings ? own : foldedFindings(own, facts.scope, facts.options.packets)).filter(isListed);
-  if (found.length === 0) return { title: 'Findings', note: plain('none, but only known faults are checked: others may show below') };
+  if (found.length === 0)
+    return { title: 'Findings', note: plain('none, which does not rule out a problem: only known faults are checked') };
   const routineOf = ({ wording }: Found) => (facts.style.listsAllFindings ? null : wording.routine);
   const lines = found.filter((each) => routineOf(each) === null).map((each) => findingLine(facts, each));
   const routine = routineLine(found.map(routineOf).filter((event) => event !== null));
@@ -146,6 +148,8 @@ export function errorSection(facts: PageFacts, subjects: Subjects, findings: Sec
     ...[shrunkListings, closeEvents, failedAttempts, tlsAlerts, overdueRequests].flatMap((eventsOf) => eventsOf(facts, subjects)),
   ];
   const title = 'Errors and closed connections';
+  if (events.length === 0 && onlyCapturedSide(facts.cluster) === 'requests')
+    return { title: 'Errors', note: plain('unknown, since the capture has no responses') };
   // The model keeps no failure for an error that is a normal step of the protocol.
   if (events.length + routine.length === 0) return { title, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
   const note = message`not listed, since ${reason}: ${say.joined(', ', ...routine)}`;
@@ -181,16 +185,35 @@ function throttleSentence(subjects: Subjects, failures: NonEmpty<Failure>): Mess
   return message`${responses}${recipients(subjects, failures)} had a throttle time, of up to ${longest}`;
 }
 
-function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
-  const [first] = failures;
-  const { code, origin, details } = first;
+/** `MESSAGE_TOO_LARGE for Produce v13 of topic "a": 30 responses from broker 1 to client "b"`, without the page's own subject. */
+function errorHeadline(cluster: Cluster, subjects: Subjects, failures: NonEmpty<Failure>): Message {
+  const [{ code, origin, details }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
   const others = failures.flatMap(({ topic, resource }) => (!topic && resource ? [say.resource(resource.typeName, resource.name)] : []));
-  const resources = [...(topics.length > 0 ? [say.topics(topics)] : []), ...others];
-  const version = details.apiVersion === null ? [] : message` v${details.apiVersion}`;
-  const what = message`${say.error(code)} for ${say.api(origin.apiKey)}${version}${resources.length > 0 ? message` of ${say.listed(resources)}` : ''}`;
-  const from = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(cluster, failures))}`;
-  const records = sumOf(failures, (failure) => failure.records);
+  const resources = topics.length > 0 && subjects.topics.length !== 1 ? [say.topics(topics), ...others] : others;
+  const request = say.joined(
+    ' ',
+    say.api(origin.apiKey),
+    details.apiVersion !== null && message`v${details.apiVersion}`,
+    resources.length > 0 && message`of ${say.listed(resources)}`,
+  );
+  const responses = say.counted(countResponses(failures), 'response');
+  const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(cluster, failures))}`;
+  return message`${say.error(code)} for ${request}: ${responses}${senders}${recipients(subjects, failures)}`;
+}
+
+/** Says nothing if each response refused one record. */
+function refusedRecordsSentence(failures: NonEmpty<Failure>): Message | false {
+  const [records, responses] = [sumOf(failures, (failure) => failure.records), countResponses(failures)];
+  if (records === 0 || records === responses) return false;
+  return responses === 1
+    ? message`it refused ${say.counted(records, 'record')}`
+    : message`they refused ${say.counted(records, 'record')}, including any retries`;
+}
+
+function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
+  const [first] = failures;
+  const { details } = first;
   const [acl, refusal] = [missingAcl(cluster, first), refusalOf(cluster, first)];
   const [request, ...requests] = unique(failures, (failure) => log.requests.failed.get(failure.origin.first)).filter(
     (each) => each !== undefined,
@@ -201,7 +224,8 @@ function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Sub
   const probableCause = explanation?.probableCause || hint?.probableCause;
   const batchSizes = batchSizeSentence(failures);
   return [
-    message`${what}: ${say.counted(countResponses(failures), 'response')}${from}${recipients(subjects, failures)}${records > 0 ? message`, for ${recordsMessage(records, countResponses(failures))}` : ''}`,
+    errorHeadline(cluster, subjects, failures),
+    refusedRecordsSentence(failures),
     messages.length > 0 && message`the broker said ${say.listed(messages)}`,
     ...loginSentences(cluster, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
@@ -216,7 +240,7 @@ function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Sub
   ];
 }
 
-function loginSentences({ logins }: PageFacts['cluster'], { details: { login, hasOtherNonce } }: Failure): Sentences {
+function loginSentences({ logins }: Cluster, { details: { login, hasOtherNonce } }: Failure): Sentences {
   if (!login?.mechanism) return [];
   const accepted = [...logins.all()].find(({ user }) => user !== null && user === login.user);
   const software = accepted?.software ? message` (${say.quoted(`${accepted.software.name} ${accepted.software.version}`)})` : [];

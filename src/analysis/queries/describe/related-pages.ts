@@ -1,12 +1,36 @@
-import type { Section } from '../../../contract/description.ts';
+// Chooses the commands that end a page on the terminal. The report links to all related pages instead.
+
+import { indexed } from '../../../base/collections.ts';
+import type { DescribePage, Section } from '../../../contract/description.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
 import type { Message } from '../../../contract/message.ts';
+import type { PageFacts } from './page-facts.ts';
+import { clientOption, groupOption, topicOption } from './subjects.ts';
+
+const MAX_COMMANDS = 2;
 
 /** The options of `describe` for the subjects that a page's abnormal rows name, apart from those in its title. */
 export function abnormalSubjects(title: Message, sections: readonly Section[]): string[][] {
   const own = new Set(optionsFor(title).map(String));
   const cells = sections.flatMap(({ rows = [] }) => rows.flatMap(({ isAbnormal, cells }) => (isAbnormal ? cells : [])));
   return cells.flatMap(optionsFor).filter((options) => !own.has(String(options)));
+}
+
+/** Those of a page's related pages whose subject has a problem, or an abnormal row on this page. */
+export function pagesWithTrouble({ findings }: PageFacts, { title, sections, related }: DescribePage): DescribePage['related'] {
+  const problems = findings.filter(({ row }) => row.severity === 'problem' || row.causedBy);
+  const withProblem = problems.flatMap(({ linked: { finding } }) => {
+    const { topics = [], groups = [], clients = [] } = finding.about;
+    return [...topics.map(topicOption), ...groups.map(groupOption), ...clients.map(clientOption)];
+  });
+  const troubled = new Set([...abnormalSubjects(title, sections), ...withProblem].map(String));
+  return related.filter((options) => troubled.has(String(options)));
+}
+
+/** The first few pages, each of another kind. */
+export function firstOfEachKind(related: DescribePage['related']): DescribePage['related'] {
+  const byKind = indexed(related, ([option]) => option);
+  return Array.from(byKind.values(), ([first]) => first).slice(0, MAX_COMMANDS);
 }
 
 function optionsFor(text: Message): string[][] {

@@ -91,10 +91,10 @@ function allGroups({ cluster, details, flows, offsets, failures }: PageFacts): G
   ];
 }
 
-/** The capture's only broker, if no response shows its node id. */
-export function unidentifiedBroker(facts: PageFacts): Broker | undefined {
-  const [only, other] = new Set(allBrokers(facts));
-  return other === undefined && only?.nodeId === null ? only : undefined;
+/** The capture's brokers, if no response shows the node id of any. */
+export function unidentifiedBrokers(facts: PageFacts): Broker[] {
+  const brokers = [...new Set(allBrokers(facts))];
+  return brokers.every(({ nodeId }) => nodeId === null) ? brokers : [];
 }
 
 function allBrokers({ cluster, brokers, serverUsages, connections }: PageFacts): Broker[] {
@@ -131,5 +131,5 @@ export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Sub
 /** The options of `describe` that choose a subject. */
 export const topicOption = ({ name }: Topic) => ['--topic', exactPattern(name)];
 export const groupOption = ({ id }: Group) => ['--group', exactPattern(id)];
-export const clientOption = ({ id, host }: Client) => (id ? ['--client-id', exactPattern(id)] : ['--client', host]);
+export const clientOption = ({ id, host }: Pick<Client, 'id' | 'host'>) => (id ? ['--client-id', exactPattern(id)] : ['--client', host]);
 export const brokerOption = ({ nodeId, servers }: Broker) => ['--resource', `broker:${nodeId ?? servers[0]?.address}`];

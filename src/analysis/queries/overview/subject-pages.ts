@@ -12,7 +12,6 @@ import * as say from '../../findings/say.ts';
 import { knownIds } from '../../findings/services.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
-import { unseenCaveats } from '../describe/coverage.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
 import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';
@@ -58,13 +57,12 @@ export function subjectPages(facts: PageFacts, labels: Labels, overview: Overvie
 
   const byOptions = indexed(ranked, ({ candidate }) => candidate.options.join(' '));
   const relatedTo = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
-  const caveats = unseenCaveats(facts);
   const window = filterWords(facts.scope.filter?.options ?? {});
   let room = MAX_PAGE_SUBJECT_TEXT;
   return ranked.map(({ candidate: { label, options, subjects, service }, keys }, index) => {
     const isWanted = room > 0 && (index < MIN_PAGES || facts.visitedItems < MAX_VISITED_ITEMS);
     const page = isWanted ? pageOf(facts, { ...NO_SUBJECTS, ...subjects }) : null;
-    const content = page && JSON.stringify(contentOf({ ...page, caveats: [...caveats, ...(page.caveats ?? [])] }, labels, relatedTo));
+    const content = page && JSON.stringify(contentOf(page, labels, relatedTo));
     room -= content?.length ?? 0;
     return {
       name: label.name,
@@ -172,7 +170,8 @@ function contentOf(page: DescribePage, labels: Labels, relatedTo: (options: read
   const linked = (text: Message) => labels.linked(text);
   return {
     title: linked(page.title),
-    introduction: page.introduction.map(linked),
+    introduction: linked(page.introduction),
+    captureNote: page.captureNote && linked(page.captureNote),
     caveats: (page.caveats ?? []).map(linked),
     sections: page.sections.map((section) => linkedSection(section, labels)),
     related: [...new Set(page.related.flatMap(relatedTo))].slice(0, MAX_RELATED),

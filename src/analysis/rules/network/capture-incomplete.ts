@@ -2,10 +2,10 @@ import { message, plain } from '../../../contract/message.ts';
 import type { SummaryRecord } from '../../../contract/records.ts';
 import { hidesTraffic, totalOf, undecryptedConnections } from '../../../contract/unread.ts';
 import { unreadPhrases, unreadTexts } from '../../../contract/unread-words.ts';
-import { tcpConnections, unreadData } from '../../entities/connections.ts';
+import { unreadData } from '../../entities/connections.ts';
 import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { lacksOneDirection } from '../../inference/coverage.ts';
+import { onlyCapturedSide } from '../../inference/coverage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 
 /** The diagnostics that mean that packets are missing, each with a phrase for the title. The first that occurs is used. */
@@ -51,7 +51,7 @@ function missingPackets(cluster: Cluster, { connections, frames }: SummaryRecord
   const parts = unreadPhrases(missing).map(plain);
   // Kafka would have been recognised between the gaps, unlike in packets that were all cut short.
   const isOfOtherProtocols = connections.kafka + frames.responses === 0 && missing.every(({ diagnostic }) => diagnostic === 'tcp-gap');
-  const onlySide = onlySideOf(cluster, frames);
+  const onlySide = onlyCapturedSide(cluster);
   return {
     title: message`the capture is incomplete: ${onlySide === null ? title : message`it has only the ${onlySide}`}`,
     text: [
@@ -64,12 +64,6 @@ function missingPackets(cluster: Cluster, { connections, frames }: SummaryRecord
     count: totalOf(missing).count,
     ...(isOfOtherProtocols && { harm: null }),
   };
-}
-
-/** What is left of the exchanges if a whole direction is missing. */
-function onlySideOf(cluster: Cluster, { requests, responses }: SummaryRecord['frames']): 'requests' | 'responses' | null {
-  if (requests > 0 === responses > 0 || !tcpConnections(cluster).some((each) => lacksOneDirection(cluster, each))) return null;
-  return requests > 0 ? 'requests' : 'responses';
 }
 
 function limitReached(cluster: Cluster): Gap | null {
