@@ -38,8 +38,9 @@ export class TopicNames implements NameListener {
     for (const [id, name] of this.#names) listener.named(id, name);
   }
 
-  /** Remembers a name, unless the id is new and {@link MAX_TOPIC_NAMES} are known. */
+  /** Remembers a name, unless the id is new and {@link MAX_TOPIC_NAMES} are known. A request that names its topics has the null id. */
   named(id: string, name: string): void {
+    if (id === NO_TOPIC_ID) return;
     if (this.#names.size >= MAX_TOPIC_NAMES && !this.#names.has(id)) return;
     this.#names.set(id, name);
     for (const listener of this.#listeners) listener.named(id, name);

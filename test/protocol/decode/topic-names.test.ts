@@ -1,7 +1,7 @@
 import test from 'ava';
 import { MAX_TOPIC_NAMES } from '../../../src/limits.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
-import { METADATA_TOPIC, TopicNames } from '../../../src/protocol/decode/topic-names.ts';
+import { METADATA_TOPIC, NO_TOPIC_ID, TopicNames } from '../../../src/protocol/decode/topic-names.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
 import { messages } from '../../../src/protocol/schema/messages/messages.ts';
 import type { MessagePlan } from '../../../src/protocol/schema/plan.ts';
@@ -31,6 +31,12 @@ function tell(names: TopicNames, first: number, last: number, prefix = 'topic'):
   const frame = encodeFrame(metadata, { correlationId: 1 }, { throttleTimeMs: 0, brokers: [], clusterId: null, controllerId: 1, topics });
   names.learn(decodeFrame(metadata, frame, 0, frame.length));
 }
+
+test('the null topic id gets no name', (t) => {
+  const names = new TopicNames();
+  names.named(NO_TOPIC_ID, 'orders');
+  t.is(names.get(NO_TOPIC_ID), null);
+});
 
 test('names of MAX_TOPIC_NAMES topics are remembered, and those of further ones are not', (t) => {
   const names = new TopicNames();
