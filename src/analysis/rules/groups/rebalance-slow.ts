@@ -1,5 +1,5 @@
-import { grouped, indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { grouped, indexed, isNonEmpty, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
@@ -8,7 +8,7 @@ import { assignedPartitions } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import type { Partition } from '../../entities/topics.ts';
-import type { Rule, Sentences } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { isCapturedAtServer } from '../../inference/capture-point.ts';
@@ -25,21 +25,37 @@ import { groupFields } from './shared/group-findings.ts';
 const SLOW_MILLIS = 10_000;
 const [INITIAL_DELAY] = decidingConfigs.firstRebalanceDelayed;
 
+/** What a rebalance waited for. */
+type Reason =
+  // The SyncGroup phase.
+  | 'leader-never-synced'
+  | 'leader-slow'
+  | 'sync-unanswered'
+  | 'sync-answered-late'
+  // Before the rebalance, the session of a member had to expire.
+  | 'member-disconnected'
+  | 'member-silent'
+  // The JoinGroup phase, or the revocation of the consumer protocol.
+  | 'revoked-late'
+  | 'rejoined-late'
+  | 'alive-without-rejoin'
+  | 'gone-without-leave'
+  | 'static-member-gone'
+  // The JoinGroup phase, if no member in the capture explains it.
+  | 'coordinator'
+  | 'unseen-member'
+  | 'only-new-members';
+
 interface Wait {
   readonly rebalance: Rebalance;
+  readonly reason: Reason;
   readonly millis: number;
   /** The members that the rebalance waited for. */
   readonly members: readonly Member[];
-  /** The end of the title. */
-  readonly awaited: string;
-  /** `waited` is the beginning of a sentence: `group "a" waited 20 s in a rebalance`. `who` names the members. */
-  readonly text: (waited: Message, who: Message) => Sentences;
-  readonly probableCause?: Message | false;
   /** When the wait began, if that was before the rebalance. */
   readonly since?: PacketPosition;
   /** The partitions of those members, which nobody reads meanwhile. */
   readonly partitions?: readonly Partition[];
-  readonly configKeys?: readonly string[];
 }
 
 export const rebalanceSlow: Rule = {
@@ -61,72 +77,40 @@ export const rebalanceSlow: Rule = {
       'max.poll.records. `summary --rows rebalance` lists the members of each rebalance.',
   },
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkCauses],
-  *find(cluster) {
-    const slow = rebalancesOf(cluster).flatMap((rebalance) => longest(slowWaitsOf(cluster, rebalance)) ?? []);
-    for (const [group, waits] of indexed(slow, ({ rebalance }) => rebalance.group)) {
-      const membership = memberships(cluster).get(group) as Membership;
-      const { rebalance, members, millis, awaited, text, probableCause, since, partitions = [], configKeys = [] } = longest(waits) as Wait;
-      const { generation, participants, late, absent, first, last } = rebalance;
-      const waited = generation === null ? 'has been waiting' : 'waited';
-      const effect = message`${say.group(group)} ${waited} ${say.duration(millis)} ${since ? 'for' : 'in'} a rebalance`;
-      const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(waits, (each) => each.millis), effect } as const;
-      const who = say.listed(members.map((member) => memberName(cluster, member)));
-      // A member that is gone sent its last request before the rebalance began.
-      const lastRequests = [...absent, ...(since ? members : [])].map(({ latest }) => latest.first);
-      yield {
-        title: message`${effect}${plain(awaited)}`,
-        text: [...text(effect, who), waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
-        probableCause,
-        about: {
-          groups: [group],
-          topics: unique(partitions, ({ topic }) => topic),
-          clients: members.map(({ latest }) => latest.client),
-          configKeys,
-        },
-        showValuesOf: configKeys,
-        count: waits.length,
-        first: since ?? first,
-        last,
-        ...groupFields(membership, spanOf([first, ...lastRequests]).first),
-        harm: millis >= RESTART_SECONDS * 1000 ? harm : null,
-        subjects: [group, membership.latest.server, ...[...late, ...absent, ...members].map(({ latest }) => latest.client)],
-      };
-    }
-  },
+  find: (cluster) => Array.from(indexed(detect(cluster), ({ rebalance }) => rebalance.group).values(), (waits) => describe(cluster, waits)),
 };
 
-function longest(waits: readonly Wait[]): Wait | undefined {
-  return waits.toSorted((one, other) => other.millis - one.millis)[0];
+/** The longest wait of each slow rebalance. */
+function detect(cluster: Cluster): Wait[] {
+  return rebalancesOf(cluster).flatMap((rebalance) => {
+    const forJoins = waitForMembers(cluster, rebalance) ?? waitForCoordinator(cluster, rebalance);
+    const forExpiries = (expiriesOf(cluster).get(rebalance) ?? []).map((expiry) => waitForExpiry(cluster, expiry));
+    const waits = [forJoins, waitForLeader(cluster, rebalance), ...forExpiries];
+    const slow = waits.flatMap((wait) => (wait && wait.millis >= SLOW_MILLIS ? wait : []));
+    return isNonEmpty(slow) ? longest(slow) : [];
+  });
 }
 
-function slowWaitsOf(cluster: Cluster, rebalance: Rebalance): Wait[] {
-  const forJoins = waitForMembers(cluster, rebalance) ?? waitForCoordinator(cluster, rebalance);
-  const forExpiries = (expiriesOf(cluster).get(rebalance) ?? []).map((expiry) => waitForExpiry(cluster, expiry));
-  return [forJoins, waitForLeader(cluster, rebalance), ...forExpiries].flatMap((wait) => (wait && wait.millis >= SLOW_MILLIS ? wait : []));
+function longest(waits: NonEmpty<Wait>): Wait {
+  return waits.reduce((one, other) => (other.millis > one.millis ? other : one));
 }
 
 function waitForLeader(cluster: Cluster, rebalance: Rebalance): Wait | null {
   const { group, generation, joinedAt, syncedAt, last, leader, participants, unsynced } = rebalance;
   if (!leader?.member) return null;
   const { member, join, sync } = leader;
-  const wait = (millis: number, awaited: string, text: Wait['text']) => ({ rebalance, members: [member], millis, awaited, text });
+  const wait = { rebalance, members: [member] };
   if (unsynced.includes(member)) {
     const { members, latest } = memberships(cluster).get(group) as Membership;
     const isUnanswered = participants.some(({ sync }) => sync && wasLeftWaiting(sync.responseState));
     const isStillWaiting = isUnanswered && members.every((each) => each.generation <= (generation ?? 0));
-    return wait(elapsed(joinedAt, isStillWaiting ? latest.last : last), ' for its leader', (waited, who) => [
-      message`${waited} for its leader, ${who}`,
-      message`the leader never sent SyncGroup`,
-    ]);
+    return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinedAt, isStillWaiting ? latest.last : last) };
   }
   if (join === undefined || sync === undefined) return null;
   const [toAssign, toRespond] = [elapsed(join.last, sync.first), elapsed(sync.first, syncedAt)];
   if (toRespond > toAssign)
-    return wait(toRespond, ' for its coordinator', (waited, who) => [
-      message`${waited} for its coordinator`,
-      message`the leader, ${who}, sent SyncGroup with the assignment, and got ${wasLeftWaiting(sync.responseState) ? 'no response in' : 'the response only after'} that time`,
-    ]);
-  return wait(toAssign, ' for its leader', (waited, who) => [message`${waited} for its leader, ${who}, to send the assignment`]);
+    return { ...wait, reason: wasLeftWaiting(sync.responseState) ? 'sync-unanswered' : 'sync-answered-late', millis: toRespond };
+  return { ...wait, reason: 'leader-slow', millis: toAssign };
 }
 
 /** The time from the last sign of a member until the others went on without it. */
@@ -134,87 +118,142 @@ function waitForExpiry(cluster: Cluster, { member, rebalance, partitions }: Expi
   const { ended, outcome } = connectionOf(cluster, member.latest) ?? {};
   const hasClosed = ended && outcome === 'closed-by-client' && isAfter(rebalance.first, ended);
   const since = hasClosed ? ended : member.latest.last;
-  const millis = elapsed(since, rebalance.first);
-  const text: Wait['text'] = (_waited, who) => [
-    message`${who} ${hasClosed ? 'closed its connection' : 'stopped sending heartbeats'} without leaving ${say.group(rebalance.group)}`,
-    message`the group rebalanced without it ${say.duration(millis)} later, after its session timeout`,
-    partitions.length > 0 &&
-      message`until then that member kept ${say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions))}`,
-  ];
-  return { rebalance, members: [member], millis, since, partitions, awaited: ' after a member was gone', text };
+  const reason = hasClosed ? 'member-disconnected' : 'member-silent';
+  return { rebalance, reason, members: [member], millis: elapsed(since, rebalance.first), since, partitions };
 }
 
 function waitForMembers(cluster: Cluster, rebalance: Rebalance): Wait | null {
   const { first, joinedAt, isClassic, participants, late, absent, retained } = rebalance;
-  const waitFor = (members: readonly Member[], what: string, text: Wait['text'], millis = elapsed(first, joinedAt)) =>
-    members.length > 0 ? { rebalance, members, millis, awaited: ` for ${what}`, text } : null;
   if (!isClassic) {
     const millis = maxOf(participants, ({ revocationMillis = 0 }) => revocationMillis);
-    const slowest = participants.flatMap(({ member, revocationMillis }) => (member && revocationMillis === millis ? member : []));
-    return waitFor(slowest, 'a slow member', (waited, who) => [message`${waited} for ${who} to revoke partitions`], millis);
+    const members = participants.flatMap(({ member, revocationMillis }) => (member && revocationMillis === millis ? member : []));
+    return members.length > 0 ? { rebalance, reason: 'revoked-late', members, millis } : null;
   }
-  if (retained.length > 0) return waitForStaticMembers(cluster, rebalance);
+  const wait = { rebalance, millis: elapsed(first, joinedAt) };
+  if (retained.length > 0) {
+    const ids = new Set(retained.map(({ id }) => id));
+    const partitions = participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(cluster, each) : []));
+    return { ...wait, reason: 'static-member-gone', members: retained, partitions };
+  }
+  if (late.length > 0) return { ...wait, reason: 'rejoined-late', members: late };
   const alive = absent.filter(({ latest }) => isAfter(latest.first, first));
-  return (
-    waitFor(late, 'a slow member', (waited, who) => [message`${waited} for ${who} to rejoin`]) ??
-    waitFor(alive, 'a missing member', (waited, who) => [
-      message`${waited} for ${who}`,
-      message`${they(alive)} still sent requests, but did not rejoin`,
-    ]) ??
-    waitFor(absent, 'a session timeout', (waited, who) => [
-      message`${waited} for the session timeout of ${who}`,
-      message`${they(absent)} had gone without LeaveGroup`,
-    ])
-  );
-}
-
-function waitForStaticMembers(cluster: Cluster, rebalance: Rebalance): Wait {
-  const { first, joinedAt, participants, retained: members } = rebalance;
-  const ids = new Set(members.map(({ id }) => id));
-  const partitions = participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(cluster, each) : []));
-  const instanceIds = say.listed(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
-  const text: Wait['text'] = (waited, who) => [
-    message`${waited} for ${who}, which did not rejoin`,
-    message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,
-    partitions.length > 0 && message`${they(members)} got ${say.partitions(partitions)}, which nobody else reads meanwhile`,
-  ];
-  return { rebalance, members, millis: elapsed(first, joinedAt), partitions, awaited: ' for a static member', text };
+  if (alive.length > 0) return { ...wait, reason: 'alive-without-rejoin', members: alive };
+  return absent.length > 0 ? { ...wait, reason: 'gone-without-leave', members: absent } : null;
 }
 
 /** The wait for the JoinGroup responses, for when no member in the capture explains it. */
 function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null {
-  const { server, generation, first, joinedAt, isClassic, participants } = rebalance;
+  const { server, first, joinedAt, isClassic, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
   if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(cluster, join, join.first, joinedAt))) return null;
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
-  const millis = elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt);
-  const wait = { rebalance, members: [], millis, awaited: ' for its coordinator' };
-  if (participants.some(({ isNew }) => isNew === false)) {
-    // A capture at the coordinator lacks only the members that fell silent before it began.
-    const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
-    const mayLackMember = !isCapturedAtServer(cluster, server) || elapsed(cluster.capture.start, first) < sessionMillis;
-    return {
-      ...wait,
-      text: (waited) => [waited],
-      probableCause: mayLackMember && message`its coordinator waited for a member outside the capture`,
-    };
-  }
-  const isNewGroup = generation === FIRST_GENERATION;
-  const broker = cluster.configs.ofBrokerAt(server);
-  const delayMillis = Number((broker && cluster.configs.valueAt(broker, INITIAL_DELAY, first, server))?.value ?? Infinity);
+  const wait = { rebalance, members: [], millis: elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt) };
+  if (!participants.some(({ isNew }) => isNew === false)) return { ...wait, reason: 'only-new-members' };
+  // A capture at the coordinator lacks only the members that fell silent before it began.
+  const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
+  const mayLackMember = !isCapturedAtServer(cluster, server) || elapsed(cluster.capture.start, first) < sessionMillis;
+  return { ...wait, reason: mayLackMember ? 'unseen-member' : 'coordinator' };
+}
+
+/** Whether the initial delay of a new group can account for a wait. */
+function mayBeInitialDelay({ configs }: Cluster, { rebalance: { generation, server, first }, millis }: Wait): boolean {
+  const broker = configs.ofBrokerAt(server);
+  const delayMillis = Number((broker && configs.valueAt(broker, INITIAL_DELAY, first, server))?.value ?? Infinity);
   // The coordinator waits for another whole delay if a member joined during the last one.
-  const mayBeDelay = isNewGroup && millis <= 2 * delayMillis;
+  return generation === FIRST_GENERATION && millis <= 2 * delayMillis;
+}
+
+/** The finding about a group's slow rebalances, which tells of the longest. */
+function describe(cluster: Cluster, waits: NonEmpty<Wait>): Finding {
+  const wait = longest(waits);
+  const { rebalance, reason, members, millis, since, partitions = [] } = wait;
+  const { group, generation, participants, late, absent, first, last } = rebalance;
+  const membership = memberships(cluster).get(group) as Membership;
+  const verb = generation === null ? 'has been waiting' : 'waited';
+  const effect = message`${say.group(group)} ${verb} ${say.duration(millis)} ${since ? 'for' : 'in'} a rebalance`;
+  const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(waits, (each) => each.millis), effect } as const;
+  const { title, text, probableCause } = wordsFor(cluster, wait, effect);
+  const configKeys = reason === 'only-new-members' ? [INITIAL_DELAY] : [];
+  // A member that is gone sent its last request before the rebalance began.
+  const lastRequests = [...absent, ...(since ? members : [])].map(({ latest }) => latest.first);
   return {
-    ...wait,
-    text: (waited) => [
-      waited,
-      isNewGroup ? message`the group was new` : message`the capture shows no member of the previous generation in it`,
-    ],
-    probableCause: mayBeDelay && message`its coordinator waited for more members, as ${say.configKey(INITIAL_DELAY)} requires`,
-    configKeys: [INITIAL_DELAY],
+    title,
+    text: [...text, waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
+    probableCause,
+    about: {
+      groups: [group],
+      topics: unique(partitions, ({ topic }) => topic),
+      clients: members.map(({ latest }) => latest.client),
+      configKeys,
+    },
+    showValuesOf: configKeys,
+    count: waits.length,
+    first: since ?? first,
+    last,
+    ...groupFields(membership, spanOf([first, ...lastRequests]).first),
+    harm: millis >= RESTART_SECONDS * 1000 ? harm : null,
+    subjects: [group, membership.latest.server, ...[...late, ...absent, ...members].map(({ latest }) => latest.client)],
   };
 }
 
-function they(members: readonly Member[]): Message {
-  return members.length === 1 ? message`that member` : message`those members`;
+/** `waited` begins a sentence: `group "a" waited 20 s in a rebalance`. */
+function wordsFor(cluster: Cluster, wait: Wait, waited: Message): Pick<Finding, 'title' | 'text' | 'probableCause'> {
+  const { rebalance, reason, members, millis, partitions = [] } = wait;
+  const who = say.listed(members.map((member) => memberName(cluster, member)));
+  const they = members.length === 1 ? 'that member' : 'those members';
+  const [forLeader, forCoordinator] = [message`${waited} for its leader`, message`${waited} for its coordinator`];
+  switch (reason) {
+    case 'leader-never-synced':
+      return { title: forLeader, text: [message`${forLeader}, ${who}`, message`the leader never sent SyncGroup`] };
+    case 'leader-slow':
+      return { title: forLeader, text: [message`${forLeader}, ${who}, to send the assignment`] };
+    case 'sync-unanswered':
+    case 'sync-answered-late': {
+      const response = reason === 'sync-unanswered' ? 'no response in' : 'the response only after';
+      const sync = message`the leader, ${who}, sent SyncGroup with the assignment, and got ${response} that time`;
+      return { title: forCoordinator, text: [forCoordinator, sync] };
+    }
+    case 'member-disconnected':
+    case 'member-silent': {
+      const did = reason === 'member-disconnected' ? 'closed its connection' : 'stopped sending heartbeats';
+      const kept = say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions));
+      const text = [
+        message`${who} ${did} without leaving ${say.group(rebalance.group)}`,
+        message`the group rebalanced without it ${say.duration(millis)} later, after its session timeout`,
+        partitions.length > 0 && message`until then that member kept ${kept}`,
+      ];
+      return { title: message`${waited} after a member was gone`, text };
+    }
+    case 'revoked-late':
+      return { title: message`${waited} for a slow member`, text: [message`${waited} for ${who} to revoke partitions`] };
+    case 'rejoined-late':
+      return { title: message`${waited} for a slow member`, text: [message`${waited} for ${who} to rejoin`] };
+    case 'alive-without-rejoin': {
+      const text = [message`${waited} for ${who}`, message`${they} still sent requests, but did not rejoin`];
+      return { title: message`${waited} for a missing member`, text };
+    }
+    case 'gone-without-leave': {
+      const text = [message`${waited} for the session timeout of ${who}`, message`${they} had gone without sending LeaveGroup`];
+      return { title: message`${waited} for a session timeout`, text };
+    }
+    case 'static-member-gone': {
+      const instanceIds = say.listed(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
+      const text = [
+        message`${waited} for ${who}, which did not rejoin`,
+        message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,
+        partitions.length > 0 && message`${they} got ${say.partitions(partitions)}, which nobody else reads meanwhile`,
+      ];
+      return { title: message`${waited} for a static member`, text };
+    }
+    case 'coordinator':
+      return { title: forCoordinator, text: [waited] };
+    case 'unseen-member':
+      return { title: forCoordinator, text: [waited], probableCause: message`its coordinator waited for a member outside the capture` };
+    case 'only-new-members': {
+      const isNew = rebalance.generation === FIRST_GENERATION;
+      const history = isNew ? message`the group was new` : message`the capture shows no member of the previous generation in it`;
+      const delay = message`its coordinator waited for more members, as ${say.configKey(INITIAL_DELAY)} requires`;
+      return { title: forCoordinator, text: [waited, history], probableCause: mayBeInitialDelay(cluster, wait) && delay };
+    }
+  }
 }

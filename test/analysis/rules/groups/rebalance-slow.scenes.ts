@@ -32,7 +32,7 @@ export const scenes: readonly Scene[] = [
     about: 'a killed member is waited for, 10 seconds or more',
     trigger: [connectionOnPort('old', 0, heartbeat(1, 'a')), newcomer(10)],
     script:
-      'notice: Group "billing" waited 10 s in a rebalance for a session timeout | Group "billing" waited 10 s in a rebalance for the session timeout of client "old". That member had gone without LeaveGroup.',
+      'notice: Group "billing" waited 10 s in a rebalance for a session timeout | Group "billing" waited 10 s in a rebalance for the session timeout of client "old". That member had gone without sending LeaveGroup.',
     nearMiss: [connectionOnPort('old', 0, heartbeat(1, 'a')), newcomer(9.9)],
   },
   {
