@@ -102,7 +102,7 @@ export function listEditMessage({ resource, key, edit, from, to, isSecret }: Cha
   const expected = afterEdit(resource, edit, { ...from, isSet: true }).value;
   if (actual === null || !isSameValue(actual, to.value) || isSameValue(actual, expected)) return null;
   const action = message`the ${edit.op} of ${valueMessage(key, edit.value ?? '')}`;
-  return message`without an override, ${action} started from Kafka's built-in default, not from the inherited ${valueMessage(key, from.value)}`;
+  return message`there was no override, so Kafka applied ${action} to its built-in default, not to the inherited value ${valueMessage(key, from.value)}`;
 }
 
 /** Says how a broker described the written value, if it resolved a placeholder in it or spells it differently. */

@@ -203,7 +203,7 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     'a change of an overridden synonym is shown below its config',
     [withSynonym('5'), withSynonym('6')],
     2,
-    ['topic orders: 1 config', 'x | 1 | set on the topic', 'not in effect: log.x | 5 → 6 | set for all brokers | (changed since #1)'],
+    ['topic orders: 1 config', 'x | 1 | set on the topic', 'overridden: log.x | 5 → 6 | set for all brokers | (changed since #1)'],
   ],
   [
     'of a long value, the part that changed is shown',
@@ -356,7 +356,7 @@ test.serial('-f configs folds repeats on a terminal, and shows synonyms', async 
   t.deepEqual(from(1, await screenOf(t, [{ script: inTurn(withSynonym('5'), withSynonym('5')) }], ['-f', 'configs'])), [
     'topic orders: 1 config; * marks 1 dynamic override',
     '* x | 1 | set on the topic',
-    'not in effect: log.x | 5 | set for all brokers',
+    'overridden: log.x | 5 | set for all brokers',
     '#2 | repeat of #1 at 22:13:21, same response; from "tool"',
   ]);
 });

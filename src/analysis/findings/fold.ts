@@ -150,7 +150,7 @@ function firstAndOthers(first: Linked, others: readonly Finding[]): OwnFields {
     title: message`${title}; ${subjects ? message`similar for ${subjects}` : more(others)}`,
     text: [
       ...sentencesOf(first),
-      ...others.slice(0, others.length - rest.length).map((each) => message`also, ${each.title}`),
+      ...others.slice(0, others.length - rest.length).map((each) => message`a similar finding: ${each.title}`),
       rest.length > 0 && message`"summary --full" lists ${more(rest)}${restSubjects ? message`, about ${restSubjects}` : ''}`,
     ],
     probableCause: null,

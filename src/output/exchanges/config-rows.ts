@@ -12,7 +12,7 @@ import type { ConfigRow } from './config-table.ts';
 const MAX_VALUE_CHARACTERS = 210;
 /** On each side of the part in which two long values differ, one in this many of the allowed characters is shown too. */
 const CONTEXT_SHARE = 8;
-const OVERRIDDEN = '  not in effect: ';
+const OVERRIDDEN = '  overridden: ';
 
 /** Whether the value is known not to be Kafka's default. */
 export function isOverride({ origin }: ShownValue): boolean {

@@ -268,7 +268,7 @@ test('summary has the row of the chosen resource of a request that alters severa
     rows.flatMap((row) => (row.type === 'finding' ? [row.text] : row.type === 'alteration' ? [row.resourceName] : [])),
     [
       'Client "tool" set cleanup.policy of topics "orders" and "other" to "b". The capture does not show what was set before. ' +
-        'As far as the capture shows, the value was still "b" at its end, less than 1 s later.',
+        'No further change was seen before the capture ended less than 1 s later (last value: "b").',
       'other',
     ],
   );

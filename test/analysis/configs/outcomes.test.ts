@@ -35,7 +35,7 @@ const nodes = metadata(
 
 /** The patterns are matched against `code: title | text` of the findings, one a line. */
 const cases: readonly (readonly [about: string, connections: ScriptedConnection[], says: RegExp, neverSays?: RegExp])[] = [
-  ['a cut that still holds', [cut, endAt(60)], /was still 1 hour at its end, 58 s later/, /undone/],
+  ['a cut that still holds', [cut, endAt(60)], /ended 58 s later \(last value: 1 hour\)/, /undone/],
   [
     'a cut that is undone in two steps',
     [cut, oncall(set(84, DAY), set(104, WEEK))],
@@ -105,7 +105,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
     [ops(nodes, read(1, WEEK), read(30, WEEK)), atBroker2(read(2, HOUR), read(31, HOUR), read(40, WEEK))],
     /broker 2 reported 1 hour .* Broker 2 later reported another value/,
   ],
-  ['an ACL that is deleted again', [ops(aclChange(2, 'CreateAcls'), aclChange(7, 'DeleteAcls'))], /held for 5 s, .* the ACL did not exist/],
+  ['an ACL that is deleted again', [ops(aclChange(2, 'CreateAcls'), aclChange(7, 'DeleteAcls'))], /lasted 5 s, .* the ACL did not exist/],
   [
     'a quota that is set twice',
     [ops(quota(2, 'producer_byte_rate', 10), quota(7, 'producer_byte_rate', 20))],
@@ -114,7 +114,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'one of two ACLs is deleted again',
     [ops(aclChange(2, 'CreateAcls'), aclChange(3, 'CreateAcls', { operation: 3 }), aclChange(7, 'DeleteAcls'))],
-    /1 of these 2 changes no longer held/,
+    /1 of these 2 changes were no longer in place/,
   ],
   [
     'a server that ignores the configs of a new topic',

@@ -54,7 +54,7 @@ for (const [lacking, keeps] of Object.entries(faults)) {
   });
 }
 
-for (const [name, script] of Object.entries({ frozen: /^Broker 3 .* responded to nothing/, killed: /^Broker 1 .* It stopped/ })) {
+for (const [name, script] of Object.entries({ frozen: /^Broker 3 .* sent no response/, killed: /^Broker 1 .* It stopped/ })) {
   test(`a ${name} broker is found although 2 % of the packets are missing`, async (t) => {
     t.regex((await problemsIn(await worsened(`test/data/cluster/broker-${name}.pcap.gz`, drops(2))))[0] ?? '', script);
   });
@@ -102,7 +102,7 @@ test('late responses prove a freeze whichever other packet is missing', async (t
   );
   for (const missing of (await readPackets(capture)).keys()) {
     const problems = await problemsIn(await worsened(capture, ({ index }) => index !== missing));
-    t.regex(problems.join(), /responded to nothing/, `without packet ${missing + 1}`);
+    t.regex(problems.join(), /sent no response/, `without packet ${missing + 1}`);
   }
 });
 
@@ -148,5 +148,5 @@ test('a reset whose SYN is missing does not show that a stopped broker was back'
   );
   const capture = captureOf(monitor, ...busy, connectionFrom('a', [], { syn: 'refused', closedAt: 30 }));
   const withoutSyn = await worsened(capture, ({ share, isRequest }) => !(isRequest && share > 0.4 && share < 0.6));
-  t.regex((await problemsIn(withoutSyn)).join(), /not seen again/);
+  t.regex((await problemsIn(withoutSyn)).join(), /does not show the broker coming back/);
 });

@@ -22,7 +22,7 @@ const refused = (nodeId: number, at: number, more = {}) =>
 test('equal findings about three brokers are one problem that keeps the count of each', async (t) => {
   const [first, ...others] = await folded(PLAIN_CLIENT);
   t.is(first?.title, 'Broker 3 closed 10 connections that had not authenticated with SASL; similar for brokers 1 and 2');
-  t.regex(first?.text ?? '', /Also, broker 1 closed 9 connections .* Also, broker 2 closed 9 connections/);
+  t.regex(first?.text ?? '', /A similar finding: broker 1 closed 9 connections .* A similar finding: broker 2 closed 9 connections/);
   t.regex(first?.text ?? '', /while client "meter-gateway" used no login\./);
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
   t.deepEqual(
@@ -91,7 +91,7 @@ test('the stops of a rolling restart are not folded', async (t) => {
 
 test('a symptom does not repeat a sentence of its cause, except in rows for programs', async (t) => {
   const file = 'test/data/findings/group-has-no-coordinator.pcap.gz';
-  const chains = (rows: readonly { text: string }[]) => rows.filter(({ text }) => text.includes('as its coordinator')).length;
+  const chains = (rows: readonly { text: string }[]) => rows.filter(({ text }) => text.includes('coordinator of group')).length;
   t.deepEqual([chains(await folded(file)), chains(await rowsIn(file))], [1, 2]);
 });
 

@@ -134,7 +134,7 @@ test('an unreadable listener joins the freeze of a readable one', async (t) => {
   const readable = await readPackets(captureOf(...['a', 'b'].map((id) => connectionFrom(id, [read(1), read(2, 8)]))));
   const copies = readable.map((each) => ({ ...each, bytes: each.bytes.subarray(each.start, each.end) }));
   const [text, ...others] = await freezesIn(copies, silentListener(9093));
-  t.regex(text ?? '', /responded to nothing for 8 s/);
+  t.regex(text ?? '', /sent no response for 8 s/);
   t.deepEqual(others, []);
 });
 
@@ -239,8 +239,8 @@ const slowWrites = (from: number) =>
 
 // biome-ignore format: a table
 const isrExits: readonly (readonly [about: string, connections: readonly ScriptedConnection[], expected: readonly string[]])[] = [
-  ['before it stopped fetching delays no write', [leftIsr(3), slowWrites(5)], ['problem 5 responses from broker 1 came up to 5.5 s late', 'notice Broker 3 left the ISR and stopped replicating']],
-  ['after it stopped fetching delays only the writes until then', [leftIsr(10), slowWrites(5)], ['problem Broker 3 stopped replicating from its leader', 'notice 1 response came 5.5 s late while broker 3 did not replicate', 'notice 4 responses from broker 1 came up to 5.5 s late']],
+  ['before it stopped fetching delays no write', [leftIsr(3), slowWrites(5)], ['problem 5 responses from broker 1 were delayed by up to 5.5 s', 'notice Broker 3 left the ISR and stopped replicating']],
+  ['after it stopped fetching delays only the writes until then', [leftIsr(10), slowWrites(5)], ['problem Broker 3 stopped replicating from its leader', 'notice 1 response was delayed by 5.5 s while broker 3 did not replicate', 'notice 4 responses from broker 1 were delayed by up to 5.5 s']],
   ['while nobody wrote is a notice', [leftIsr(10)], ['notice Broker 3 stopped replicating from its leader']],
 ];
 

@@ -61,7 +61,7 @@ async function textsOf(...captures: ScriptedConnection[][]) {
 
 test('a replica does not rejoin the ISR because the clock of another capture is ahead', async (t) => {
   const shrunk = at(1, ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2] }));
-  t.regex((await textsOf([shrunk], [at(2, ordersMetadata(14))])).join(), /does not show its return/);
+  t.regex((await textsOf([shrunk], [at(2, ordersMetadata(14))])).join(), /does not show it rejoining/);
   t.regex((await textsOf([shrunk], [at(2, ordersMetadata(18))])).join(), /rejoined/);
 });
 

@@ -14,6 +14,7 @@ import {
   mismatchesOf,
   WILDCARD,
 } from '../../../protocol/schema/acls.ts';
+import { FIND_COORDINATOR, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
@@ -111,7 +112,7 @@ function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access
     acl,
     sentences: [
       isComplete && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
-      acl && message`the nearest ACL ${grantMessage(acl)}`,
+      acl && message`the most similar ACL ${grantMessage(acl)}`,
       acl && message`it does not match, because ${say.listed(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
       caveat,
     ],
@@ -134,6 +135,18 @@ function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, o
       if (acl.isPrefixed) return message`the name does not begin with that prefix`;
       return name.startsWith(acl.name) ? message`its pattern type is LITERAL, not PREFIXED` : message`it is for another name`;
   }
+}
+
+/** What clients need on a resource once they have found its broker. READ and WRITE imply DESCRIBE (`StandardAuthorizerData.findResult`). */
+const NEEDED_NEXT: Readonly<Record<string, Message>> = {
+  GROUP: message`a consumer needs READ on its group, which includes DESCRIBE`,
+  TOPIC: message`a consumer needs READ on the topic and a producer needs WRITE; both include DESCRIBE`,
+  TRANSACTIONAL_ID: message`a producer needs WRITE on its transactional id, which includes DESCRIBE`,
+};
+
+/** A client's first requests need only DESCRIBE. With just that ACL, its next request would be refused. */
+export function furtherAclSentence(apiKey: number, { operation, typeName }: MissingAcl): Message | null {
+  return (operation === 'DESCRIBE' && (apiKey === METADATA || apiKey === FIND_COORDINATOR) && NEEDED_NEXT[typeName]) || null;
 }
 
 /** `WRITE on topic "orders"`; `WRITE on its topic` if the name isn't known. */

@@ -20,7 +20,7 @@ export function brokerHostSentence(cluster: Cluster, alike: NonEmpty<Connection>
   return say.joined(
     ', and ',
     message`the source is the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
-    mayBeController && plain('the destination is no known broker: it may be a controller'),
+    mayBeController && plain('the destination is not a known broker, so it may be a controller'),
   );
 }
 

@@ -120,7 +120,7 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
 /** `used AlterConfigs on topic "orders", and named only retention.ms` */
 export function replacementAction(items: readonly WithResource[], named: ConfigWrite['edits']): Message {
   const keys = named.length === 0 ? plain('no configs') : message`only ${keysMessage(named)}`;
-  return message`used AlterConfigs on ${resourcesMessage(items)}, and named ${keys}`;
+  return message`sent AlterConfigs for ${resourcesMessage(items)} with ${keys}`;
 }
 
 /** `this has no effect on broker 1, whose own max.connections of 500 overrides the default` */

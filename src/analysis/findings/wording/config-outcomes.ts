@@ -73,13 +73,8 @@ function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
     const [only] = ends.length === 1 ? ends : [];
     // What a deleted default for all brokers leaves in effect is up to each broker.
     const isDeleted = only !== undefined && isClusterDefault(only.change.resource) && only.end.isSet === false;
-    const state = only && (isDeleted ? plain('the key was still unset for all brokers') : message`the value was still ${endMessage(only)}`);
-    const held = state ?? plain('the new values still held');
-    return untilEndSentence(
-      cluster,
-      held,
-      outcomes.map(({ change }) => change.at),
-    );
+    const times = outcomes.map(({ change }) => change.at);
+    return message`${noFurtherChange(cluster, times)}${only && !isDeleted ? message` (last value: ${endMessage(only)})` : ''}`;
   }
   if (isListed) {
     const values = ends.map(
@@ -102,11 +97,11 @@ function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
   return message`at the end of the capture, ${say.listed(clauses)}`;
 }
 
-/** Says that what `held` describes lasted from the last of some changes to the end. A change outside the capture may have ended it. */
-export function untilEndSentence({ capture }: Cluster, held: Message, changes: readonly PacketPosition[]): Message {
+/** A sentence on the time after the last of some changes. It claims no more, because a request outside the capture may have undone them. */
+export function noFurtherChange({ capture }: Cluster, changes: readonly PacketPosition[]): Message {
   const millis = elapsed(spanOf(changes).last, capture.end);
   const rest = millis < 1000 ? plain('less than 1 s') : say.duration(millis);
-  return message`as far as the capture shows, ${held} at its end${Number.isNaN(millis) ? '' : message`, ${rest} later`}`;
+  return message`no further change was seen before the capture ended${Number.isNaN(millis) ? '' : message` ${rest} later`}`;
 }
 
 function isUnchanged({ change, last, end, byBroker }: Outcome): boolean {

@@ -18,11 +18,13 @@ import { assignorOf } from '../../inference/groups/assignors.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { creationsAndDeletions, replacementAt } from '../../inference/requests/replacements.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { secondsOf } from '../../model/series.ts';
 import * as say from '../say.ts';
 import { missingCoordinatorSentence } from './coordinators.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 const [INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER_ID] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL', 'UNKNOWN_MEMBER_ID');
+const [INVALID_TIMESTAMP] = errorCodesOf('INVALID_TIMESTAMP');
 const groupApis = apiKeysOf('Heartbeat', 'ConsumerGroupHeartbeat', 'OffsetCommit');
 const transactionApis = apiKeysOf('EndTxn');
 
@@ -46,14 +48,15 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(cluster, failure);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
   if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
+  if (code === INVALID_TIMESTAMP) return timestampHint(details.message, failure.first);
   if (resource === null) return null;
+  if (code === INVALID_TOPIC) return invalidNameHint(resource.name, origin.apiKey);
   if (code === UNKNOWN_TOPIC && topic !== null) {
     const [byName] = failure.isForUnnamedTopic ? sameErrorsByName(cluster, failure) : [];
     return unknownTopicHint(cluster, byName?.topic ?? topic, failure.first, last);
   }
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
   if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
-  if (code === INVALID_TOPIC) return inBothPlaces(message`no topic can have this name`);
   if (code !== INVALID_REQUEST || resource.typeName === 'TOPIC') return null;
   if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(broker, origin.server, resource.name);
   if (details.message !== null) return null;
@@ -67,6 +70,28 @@ export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition)
 function nonMemberHint({ fields }: Failure['details']): Hint | null {
   if (!fields.some(([name, value]) => name === 'generationIdOrMemberEpoch' && value === -1)) return null;
   return { sentence: message`the commit came from outside the group, which Kafka accepts only while the group has no members` };
+}
+
+/** The error message of `LogValidator.validateTimestamp`, in epoch milliseconds. */
+const TIMESTAMP_RANGE = /Timestamp (-?\d+) of message .* should be within \[(-?\d+), (-?\d+)\]/;
+
+function timestampHint(errorMessage: string | null, refusedAt: PacketPosition): Hint | null {
+  const now = secondsOf(refusedAt) * 1000;
+  const [ahead, earliest, latest] = (TIMESTAMP_RANGE.exec(errorMessage ?? '') ?? []).slice(1).map((millis) => Number(millis) - now);
+  if (ahead === undefined || earliest === undefined || latest === undefined) return null;
+  // The broker puts the range around its own time. If that excludes the capture's time, the two clocks can't be compared.
+  if (earliest > 0 || latest < 0) return null;
+  const [side, limit] = ahead < 0 ? (['old', -earliest] as const) : (['in the future', latest] as const);
+  const roundedLimit = say.duration(Math.round(limit / 1000) * 1000);
+  return { sentence: message`the record's timestamp was ${say.duration(Math.abs(ahead))} ${side}, and the limit is ${roundedLimit}` };
+}
+
+/** A space at either end of a quoted name is easy to miss. Other APIs than DescribeConfigs also give this error for valid names. */
+function invalidNameHint(name: string, apiKey: number): Hint | null {
+  const ofRefusalRow = message`no topic can have this name`;
+  const where = name.endsWith(' ') ? 'ends' : name.startsWith(' ') ? 'begins' : null;
+  if (where !== null) return { sentence: message`the topic's name ${where} with a space`, ofRefusalRow };
+  return apiKey === DESCRIBE_CONFIGS ? inBothPlaces(ofRefusalRow) : null;
 }
 
 function inBothPlaces(sentence: Message): Hint {

@@ -19,7 +19,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
 import * as say from '../say.ts';
-import { untilEndSentence } from './config-outcomes.ts';
+import { noFurtherChange } from './config-outcomes.ts';
 import { newPartitionsSentence } from './partition-increases.ts';
 import { namesInQuotas } from './quota-sentences.ts';
 import { resourcesOf } from './resources.ts';
@@ -96,16 +96,15 @@ export function accessOutcomeSentence(cluster: Cluster, operations: NonEmpty<Ope
   const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
   const replacement = operations.length === 1 ? first.replacement() : undefined;
   const times = operations.map(({ origin }) => origin.first);
-  if (replaced === 0 && replacement === undefined)
-    return untilEndSentence(cluster, message`${operations.length === 1 ? 'the change' : 'the changes'} still held`, times);
+  if (replaced === 0 && replacement === undefined) return noFurtherChange(cluster, times);
   if (outcomes.some(({ target }) => target !== first.target))
-    return message`${replaced} of these ${outcomes.length} changes no longer held at the end of the capture`;
+    return message`${replaced} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
   const { end } = first;
   const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : plain('not set');
   const state = typeof end === 'boolean' ? message`the ACL ${end ? 'existed' : 'did not exist'}` : message`the quota was ${quota}`;
   if (replacement === undefined) return message`at the end of the capture, ${state}`;
   const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.origin.first, replacement.first))}`;
-  return message`the change held for ${held}, and at the end of the capture ${state}`;
+  return message`the change lasted ${held}, and at the end of the capture ${state}`;
 }
 
 /** Offsets also count transaction markers and compacted records, so the numbers of records are upper bounds. */

@@ -85,7 +85,7 @@ function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly st
       isCertain
         ? message`none of the cluster's quotas applies to the client`
         : message`${SOME_QUOTAS}, and none that is known to apply to the client`,
-      nearest && message`the nearest is ${quotaMessage(nearest)}, but ${say.listed(reasonsOf(nearest))}`,
+      nearest && message`the most similar one is ${quotaMessage(nearest)}, but ${say.listed(reasonsOf(nearest))}`,
     ],
     probableCause: isCertain && message`the limit comes from a quota plugin, such as that of a managed service`,
     quotas: nearest ? [nearest] : [],

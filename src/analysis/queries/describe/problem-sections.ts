@@ -8,7 +8,7 @@ import { brokersOf, countResponses, type Failure, type FailurePart } from '../..
 import type { Linked } from '../../findings/link.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { aclMessage, explainRefusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
+import { aclMessage, explainRefusal, furtherAclSentence, refusalOf } from '../../findings/wording/acl-sentences.ts';
 import { batchSizeSentence } from '../../findings/wording/batch-sizes.ts';
 import { errorConfigSentences } from '../../findings/wording/config-values.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
@@ -230,6 +230,7 @@ function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Sub
     ...loginSentences(cluster, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
+    acl && furtherAclSentence(first.origin.apiKey, acl),
     ...(explanation?.sentences ?? []),
     hint?.sentence,
     probableCause && message`probably ${probableCause}`,

@@ -44,8 +44,8 @@ export const answersSlow: Rule = {
   docs: {
     title: 'Slow responses',
     what:
-      'Responses were more than a second late. Time that a request allows the broker to wait, such as fetch.max.wait.ms, is not ' +
-      'counted.',
+      'Responses were delayed by more than a second. Time that a request allows the broker to wait, such as fetch.max.wait.ms, is ' +
+      'not counted.',
     causes: [
       'The broker is short of CPU, its disks are slow, or its request queue is full.',
       'A follower in the ISR is slow. This delays only offset commits, transactions and Produce requests with acks=all.',
@@ -82,8 +82,8 @@ function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wa
   const { words, fields } = describeWaits(cluster, group);
   return {
     ...fields,
-    title: message`${say.counted(group.length, 'response')} reached ${words.titleClients} ${words.duration} late`,
-    text: [message`${words.responses} of ${words.clients} came late, by ${words.duration}`],
+    title: message`${say.counted(group.length, 'response')} to ${words.titleClients} ${words.were} delayed by ${words.duration}`,
+    text: [message`${words.responses} for ${words.clients} ${words.were} slow, with a delay of ${words.duration}`],
     explainedBy: [fault],
   };
 }
@@ -93,10 +93,10 @@ function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wai
   const follower = brokerOf(cluster, outage);
   return {
     ...fields,
-    title: message`${say.counted(group.length, 'response')} came ${words.duration} late while ${say.broker(follower)} did not replicate`,
+    title: message`${say.counted(group.length, 'response')} ${words.were} delayed by ${words.duration} while ${say.broker(follower)} did not replicate`,
     text: [
-      message`${words.responses} from ${words.listeners} came late, by ${words.duration}`,
-      message`such requests wait for every follower in the ISR, and ${say.broker(follower)} was not replicating`,
+      message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
+      message`these requests wait for every follower in the ISR, and ${say.broker(follower)} was not replicating`,
     ],
     about: { ...fields.about, brokers: [...fields.about.brokers, follower] },
     harm: group.length >= MIN_RESPONSES ? fields.harm : null,
@@ -119,13 +119,13 @@ function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, 
   const shrunk = needIsr ? shrunkAfter(cluster, group[0]) : [];
   return {
     ...fields,
-    title: message`${say.counted(group.length, 'response')} from ${words.titleBrokers} came ${words.duration} late`,
+    title: message`${say.counted(group.length, 'response')} from ${words.titleBrokers} ${words.were} delayed by ${words.duration}`,
     text: [
-      message`${words.responses} from ${words.listeners} came late, by ${words.duration}`,
-      message`this delayed ${words.clients}`,
+      message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
+      message`this affected ${words.clients}`,
       lacksTcpEvidence(cluster, server)
         ? NO_TCP_EVIDENCE
-        : needIsr && followed.every(Boolean) && message`such requests also wait for every follower in the ISR`,
+        : needIsr && followed.every(Boolean) && message`a slow follower can also cause this, because these requests wait for the whole ISR`,
     ],
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,

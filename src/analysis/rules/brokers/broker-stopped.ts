@@ -45,9 +45,9 @@ export const brokerStopped: Rule = {
           succession,
           delay?.effect ?? (!isHarmless && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
           outage.back === null
-            ? isGone && message`${theNode} was not seen again`
+            ? isGone && message`the capture does not show ${theNode} coming back`
             : message`${theNode} was back within ${say.duration(millis)}`,
-          lost > 0 && message`the log lost ${say.counted(lost, 'record')} that this broker had acknowledged`,
+          lost > 0 && message`the cluster lost ${say.counted(lost, 'record')} that this broker had acknowledged`,
         ],
         count: closed.length || 1,
         ...(closed[0] && { client: closed[0].client }),

@@ -45,7 +45,11 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
     return {
       ...common,
       title: message`${broker} did not replicate ${time}`,
-      text: [message`${listener} was silent as a follower ${time}`, delay?.effect, back && message`then it fetched again`],
+      text: [
+        message`${listener} was silent ${time}, and did not fetch from its leader`,
+        delay?.effect,
+        back && message`then it fetched again`,
+      ],
       evidence: { view: 'lines', slowerThanSeconds: 2 },
     };
   }
@@ -55,7 +59,7 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
     ...common,
     title: message`no response came from ${isWhole ? broker : listener} ${time}`,
     text: [
-      message`${listener} ${isUnclear ? 'was not heard from' : 'responded to nothing'} ${time}, although requests were waiting`,
+      message`${listener} ${isUnclear ? 'was not heard from' : 'sent no response'} ${time}, although requests were waiting`,
       isUnclear && NO_TCP_EVIDENCE,
       delay?.effect,
       succession,
@@ -81,7 +85,7 @@ function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
     text: [
       message`${say.listed(servers.map((each) => say.listener(cluster, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
       message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${clients.length > 0 ? say.clients(clients) : say.hosts(hosts)}, so the network was up`,
-      message`this is inferred from TCP alone`,
+      message`this is inferred from TCP packets alone`,
       run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
     ],
     probableCause: causeOf(run),

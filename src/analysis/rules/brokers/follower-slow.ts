@@ -56,8 +56,9 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
   return {
     title: message`writes with acks=all waited for ${say.broker(broker)}, a slow follower in the ISR`,
     text: [
-      message`${say.broker(broker)} (${say.host(origin.endpoint)}) confirmed records ${say.duration(delayMillis)} after ${say.broker(leader)} sent them (median)${roundTrip(longest)}`,
-      others[0] && message`${say.broker(others[0].broker)} took ${say.duration(others[0].delayMillis)}${roundTrip(others[0])}`,
+      message`${say.broker(broker)} (${say.host(origin.endpoint)}) took ${say.duration(delayMillis)} (median) to confirm the records that it fetched from ${say.broker(leader)}${roundTrip(longest)}`,
+      others[0] &&
+        message`by comparison, ${say.broker(others[0].broker)} took ${say.duration(others[0].delayMillis)}${roundTrip(others[0])}`,
       others.length > 1 && message`the other followers took ${say.listed(others.slice(1).map((each) => say.duration(each.delayMillis)))}`,
       leaders.length > 1 &&
         message`${say.broker(broker)} was also slow to follow ${say.brokers(leaders.filter((each) => each !== leader))}`,

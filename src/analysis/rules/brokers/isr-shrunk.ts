@@ -53,16 +53,20 @@ export const isrShrunk: Rule = {
 function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Finding, 'title' | 'text' | 'about'> {
   const partitions = unique(periods, ({ partition }) => partition);
   const stillOut = [...new Set(periods.flatMap(({ partition, back }) => (back === null ? partition : [])))];
-  const verb = periods.every(({ before }) => before !== null) ? 'left' : 'was missing from';
+  const isrs = message`the ISR of ${say.partitions(partitions)}`;
+  // Clients learn of a new ISR only at their next Metadata request.
+  const absence = periods.every(({ before }) => before !== null)
+    ? message`had left ${isrs} by the time shown`
+    : message`was missing from ${isrs}`;
   const isOne = partitions.length === 1;
   return {
     // A capture rarely lists all partitions of a broker.
     title: message`at least ${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
     text: [
-      message`${say.broker(broker)} ${verb} the ISR of ${say.partitions(partitions)}`,
+      message`${say.broker(broker)} ${absence}`,
       stillOut.length === 0
-        ? message`it rejoined ${isOne ? 'the ISR' : 'all of them'} later`
-        : message`the capture does not show its return${stillOut.length < partitions.length ? message` to ${stillOut.length} of them` : ''}`,
+        ? message`it rejoined ${isOne ? 'the ISR' : 'these ISRs'} later`
+        : message`the capture does not show it rejoining${stillOut.length < partitions.length ? message` ${stillOut.length} of them` : ''}`,
     ],
     about: { brokers: [broker], topics: unique(partitions, ({ topic }) => topic) },
   };

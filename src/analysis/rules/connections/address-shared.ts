@@ -49,7 +49,7 @@ function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonl
   return {
     title: message`${say.brokers(brokers)} advertise the same address`,
     text: [
-      message`${say.brokers(brokers)} all advertise ${say.endpoint(address)}, but each broker needs an address of its own`,
+      message`${say.brokers(brokers)} ${brokers.length === 2 ? 'both' : 'all'} advertise ${say.endpoint(address)}, but each broker needs an address of its own`,
       count > 0 && message`${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
     ],
     about: { brokers, servers: [server, serverAt(cluster, address)], errors },
@@ -66,8 +66,8 @@ function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'clus
   const brokers = kind === 'broker' ? brokersDescribedAt(cluster, server) : [];
   const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
   return {
-    title: message`address ${say.server(server)} leads to ${say.counted(ids.length, kind)} in turn`,
-    text: [message`${names} responded in turn at ${say.server(server)}`, message`a request for one ${kind} may reach another`],
+    title: message`address ${say.server(server)} is shared by ${say.counted(ids.length, kind)}`,
+    text: [message`${names} took turns responding at ${say.server(server)}`, message`a request for one ${kind} may reach another`],
     probableCause: message`the address is a load balancer`,
     about: { brokers, servers: [server] },
     count: ids.length,

@@ -122,8 +122,8 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
     title: message`${clientsInBrief(clients)} reached the bootstrap server, but not the advertised brokers`,
     text: [
       message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
-      message`${say.clients(clients)} got this metadata, but sent only bootstrap requests in the capture`,
-      isLoopback && message`on ${say.hosts(hosts)}, a loopback address leads to the client's own host`,
+      message`${say.clients(clients)} got these addresses, but the capture shows no request beyond bootstrapping`,
+      isLoopback && message`for a client on ${say.hosts(hosts)}, a loopback address means its own host, not the broker's`,
       attempts.length > 0 &&
         message`${say.counted(attempts.length, 'connection attempt')} to ${say.listed(attempts.map(({ server }) => say.server(server)))} failed`,
     ],

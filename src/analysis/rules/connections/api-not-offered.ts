@@ -94,7 +94,7 @@ function missingVersions(cluster: Cluster): Finding[] {
     return findingFrom(origins, {
       title: message`${say.listener(cluster, server, 'short')} ${lack}`,
       text: [
-        message`${say.clients(clients)} asked only for the brokers, and disconnected`,
+        message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
         message`since ${plain(need.release)}, the Java client needs version ${need.version} of ${api} to ${plain(need.purpose)}`,
         message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
         message`so the capture cannot show whether the client made that call`,

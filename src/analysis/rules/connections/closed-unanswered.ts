@@ -41,7 +41,7 @@ export const closedUnanswered: Rule = {
   causedBy: ['proxy-header'],
   *find(cluster) {
     yield* closedFor(cluster, 'too-large', (group) => ({
-      occasion: message`at a request of ${sizeOf(group)}`,
+      occasion: message`on receiving a request of ${sizeOf(group)}`,
       cause: [],
       probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
       showValuesOf,
@@ -51,7 +51,7 @@ export const closedUnanswered: Rule = {
       cause: [message`the capture has no Kafka response from that address`],
       probableCause: usesTls(cluster, origin.server)
         ? message`the listener requires TLS, which other connections to it use`
-        : origin.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, whose default port this is`,
+        : origin.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`,
     }));
     // If the server is a proxy, the finding about its own connections to a broker explains these.
     for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
@@ -103,7 +103,7 @@ function commonVersion(cluster: Cluster, oldest: readonly Closing[], isRepeated:
   return {
     cause: [
       message`${oldest.length === 1 ? 'the' : 'each'} request was ${say.api(apiKey)} version ${first.apiVersion}`,
-      isSuspect && message`the broker responded to other requests, and the capture has no ApiVersions response from it`,
+      isSuspect && message`the broker responded to other requests, but the capture has no ApiVersions response that lists its versions`,
     ],
     probableCause: isSuspect && message`the broker does not support that version`,
   };
@@ -128,7 +128,7 @@ function commonTrait(cluster: Cluster, group: readonly Closing[]) {
   return {
     cause: [
       message`each had been open for ${say.atLeast(closedAges, say.duration)}`,
-      message`the client uses a version of the SASL login in which it cannot re-authenticate`,
+      message`the client logs in with a request version that is too old for re-authentication`,
     ],
     probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
   };

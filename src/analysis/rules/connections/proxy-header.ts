@@ -30,7 +30,7 @@ export const proxyHeader: Rule = {
     return perServer(cluster, closed, ({ server, briefServer, connections }, group) => {
       const proxies = unique(group, ({ host }) => host);
       return {
-        title: message`${briefServer} closed ${connections} at a PROXY protocol header`,
+        title: message`${briefServer} closed ${connections} on receiving a PROXY protocol header`,
         text: [
           message`${say.hosts(proxies)} began ${connections} with a PROXY protocol header`,
           message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,

@@ -50,7 +50,7 @@ export const responseTooLarge: Rule = {
         text: [
           message`${say.client(client)} closed its connection ${times} when a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)} arrived`,
           isOversized && message`the client had asked for at most ${say.bytes(maxBytes)}`,
-          isOversized && message`a broker exceeds that limit to return at least one whole batch`,
+          isOversized && message`a broker returns the first batch whole, even if it exceeds that limit`,
         ],
         probableCause: message`the response is too large for the client`,
         evidence: { view: 'trace', clients: [client], host: client.host },

@@ -20,7 +20,7 @@ export const tlsToPlain: Rule = {
     perServer(cluster, unansweredHellos(cluster).others, ({ server, briefServer, clients, connections }, group) => {
       const isPlaintext = speaksPlaintextKafka(cluster, group[0].server);
       return {
-        title: message`${briefServer} closed ${connections} at the TLS ClientHello`,
+        title: message`${briefServer} closed ${connections} on receiving a TLS ClientHello`,
         text: [
           message`${clients} began a TLS handshake with ${server}, which closed ${connections} without a reply`,
           isPlaintext && message`other clients use that listener in plaintext, so it has no TLS`,

@@ -55,9 +55,9 @@ function lowCommitsAmong(cluster: Cluster, all: readonly CommittedOffset[]): Fin
     text: [
       message`${fullNames([{ origin: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((lag) => lag.partition))}`,
-      rereads > 0 && message`${say.counted(rereads, 'connection')} of the client began by fetching the last record`,
+      rereads > 0 && message`the client fetched the last record again at the start of ${say.counted(rereads, 'connection')}`,
     ],
-    probableCause: message`the client commits one too low, sending the last processed offset instead of the next one`,
+    probableCause: message`the client commits the offset that it last processed, which is one too low`,
     about: { groups: [group], topics: [topic] },
     count: signs,
     first: instantAt(committed.first?.time ?? 0),

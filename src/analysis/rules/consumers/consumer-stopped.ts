@@ -81,7 +81,7 @@ function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
   if (abandonedFetchOf(cluster, stall) !== undefined) return null;
   const allowedSeconds = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
   if (lengthOf(stall) >= Math.max(allowedSeconds, RESTART_SECONDS)) return null;
-  return message`the capture is too short to tell this from ${isGone ? 'a restart' : 'a slow poll or a pause'}`;
+  return message`the capture is too short to tell ${isGone ? 'whether the consumer is only restarting' : 'a hang from a slow poll or a pause'}`;
 }
 
 function delayOf(stall: CommitStall): number | null {
@@ -236,7 +236,8 @@ function whatConsumerDid(
   const names = say.listed(members.map((member) => memberName(cluster, member)));
   const who = owner ? names : committedOffset.committer && say.client(committedOffset.committer.client);
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
-  if (who === null) return members.length === 0 ? null : message`the capture shows ${names} in the group, but no accepted commit there`;
+  if (who === null)
+    return members.length === 0 ? null : message`the capture shows ${names} in the group, but no successful commit in these partitions`;
   if (owner?.end?.how === 'removed') return message`the coordinator removed ${memberName(cluster, owner)} from the group`;
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
   if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;

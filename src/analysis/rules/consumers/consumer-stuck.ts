@@ -216,7 +216,7 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>, suspects?: ReadonlyMa
   // Each restart may have another client id.
   const selection = isRestart ? { resource: topic } : { clients: about.clients };
   const isStuck = message`${isPast ? 'was' : 'is'} stuck`;
-  const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} ${places.length === 1 ? 'that offset' : 'those offsets'} ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
+  const reads = message`${isRestart ? 'the group went back to' : 'the client fetched'} ${places.length === 1 ? 'that offset' : 'those offsets'} ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
   return findingFrom([origin], {
     title: message`${shortName(consumer)} ${isStuck} ${whereStuck(places)}`,
     text: [
@@ -254,9 +254,14 @@ function whereStuck(places: readonly PartitionOffset[]): Message {
 function doubtAbout(block: CommitBlock): Message | null {
   const { survivedRestart, isFetching, isOverdue } = block;
   if (survivedRestart) return null;
-  if (!isFetching) return lengthOf(block) < RESTART_SECONDS ? message`the capture is too short to tell this from a paused partition` : null;
+  if (!isFetching)
+    return lengthOf(block) < RESTART_SECONDS
+      ? message`the capture is too short to tell whether the consumer only paused the partition`
+      : null;
   if (!isOverdue) return message`the capture cannot tell whether the consumer just commits this partition rarely`;
-  return lengthOf(block) * 1000 < RETRY_MILLIS ? message`the capture is too short to tell this from a slow record` : null;
+  return lengthOf(block) * 1000 < RETRY_MILLIS
+    ? message`the capture is too short to tell whether a record just takes long to process`
+    : null;
 }
 
 /** `blocks` are of one group and topic. */
@@ -277,7 +282,7 @@ function describeBlocks(blocks: NonEmpty<CommitBlock>): Finding {
       message`${fullNames([consumer])} commits nothing beyond ${offsetsInPartitions(places)}`,
       message`it fetched ${places.length === 1 ? 'that partition' : message`partition ${partition.index}`} up to offset ${position.furthest - 1}`,
       message`its committed offset did not move for ${say.duration(millis)}, while ${say.partitions(advanced.map((each) => each.partition))} advanced`,
-      survivedRestart && message`it had stopped at the same offset before it restarted or rejoined`,
+      survivedRestart && message`it stopped at the same offset before and after it restarted or rejoined`,
       !isCaptured && message`the record at offset ${offset} was fetched before the capture began`,
     ],
     probableCause:

@@ -101,7 +101,7 @@ function describe(all: NonEmpty<Discarded>): Finding {
       isCertain
         ? message`that is the delivery limit (${say.configKey(LIMIT_KEY)}), so the group will not get ${isOne ? 'the record' : 'the records'} again`
         : message`that is the default delivery limit, and the capture shows no further delivery`,
-      !isCertain && message`the capture lacks the group's own ${say.configKey(LIMIT_KEY)}`,
+      !isCertain && message`the capture does not show whether the group overrides ${say.configKey(LIMIT_KEY)}`,
     ],
     about: { groups: [group], topics: [topic], configKeys: [LIMIT_KEY] },
     count: records,

@@ -258,7 +258,8 @@ function describe(cluster: Cluster, { origins, topic, group }: TopicLag, growth:
     text: [
       message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
       message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.counted(produced, 'record')}`,
-      delay !== null && message`responses to its requests came up to ${say.duration(delay)} late, which can account for this much lag`,
+      delay !== null &&
+        message`responses to its requests were delayed by up to ${say.duration(delay)}, which can account for this much lag`,
       partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
       end && message`${recovery(end)} ${say.duration((end.time - peak.time) * 1000)} later`,
       (end ? !isRecovering : isRecovering) && message`the lag has since ${end ? 'risen' : 'fallen'} to ${say.number(latest.value)}`,

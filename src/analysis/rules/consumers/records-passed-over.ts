@@ -118,6 +118,6 @@ function reasonsForSkipping(jumps: NonEmpty<Jump>): Sentences {
   if (kept === 0) return [message`the records were deleted before the client read them`, message`it continued at the log start offset`];
   return [
     message`of these, ${say.number(deleted)} had been deleted`,
-    message`the client jumped over ${say.number(kept)} more that were still in the log`,
+    message`the other ${say.number(kept)} ${kept === 1 ? 'was' : 'were'} still in the log`,
   ];
 }

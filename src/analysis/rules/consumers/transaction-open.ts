@@ -127,7 +127,8 @@ function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
       message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(consumers)}${wait.isOver ? ' until the transaction ended' : ''}`,
       isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
-      isRegular(wait) && message`a different transaction took at least ${say.duration(wait.otherMillis)}`,
+      isRegular(wait) &&
+        message`this may be normal, because another transaction there was open for at least ${say.duration(wait.otherMillis)}`,
     ],
     probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
     doubt: isRegular(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,

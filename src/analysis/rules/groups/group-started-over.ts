@@ -40,7 +40,7 @@ export const groupStartedOver: Rule = {
           message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.listed(events)}` : ''}`,
           message`its members in the capture were ${say.clients(clients)}`,
         ],
-        probableCause: replaced && plain('a rolling deployment or restart'),
+        probableCause: replaced && plain('this was a rolling deployment or restart'),
         routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
         about: { groups: [group], clients },
         ...rebalances,
@@ -67,12 +67,12 @@ function changesDuring(cluster: Cluster, members: readonly Member[], { first, la
 
 const hasLeft = ({ end }: Member) => end?.how === 'left';
 
-/** `3 members joined`, `1 left`, `1 dropped out` */
+/** `members joined 3 times`, `left once`. They count events, because one consumer can be several members in a row. */
 function changeTexts({ joined, gone }: Changes): Message[] {
   const left = gone.filter(hasLeft).length;
   return Object.entries({ joined: joined.length, left, 'dropped out': gone.length - left })
     .filter(([, count]) => count > 0)
-    .map(([what, count], index) => message`${index === 0 ? say.counted(count, 'member') : say.number(count)} ${plain(what)}`);
+    .map(([what, count], index) => message`${index === 0 ? 'members ' : ''}${plain(what)} ${say.times(count)}`);
 }
 
 /**

@@ -22,7 +22,7 @@ type Gap = OwnFields & Pick<Finding, 'count'>;
 export const captureIncomplete: Rule = {
   code: 'capture-incomplete',
   docs: {
-    title: 'Incomplete capture',
+    title: 'Incomplete or encrypted capture',
     what:
       'Packets are missing, connections are encrypted, nothing is Kafka, or a limit of kafka-dissect was reached. ' +
       'Other findings may be missing for that reason.',
@@ -84,10 +84,11 @@ function nothingRead({ packets, connections: { tls }, unread }: SummaryRecord): 
   const nothing = message`no Kafka request could be read`;
   const absent = message`the capture has no ${packets === 0 ? 'packets' : 'Kafka connection'}`;
   const undecrypted = unreadTexts(undecryptedConnections(unread)).map(plain);
+  const isEncrypted = undecrypted.length > 0;
   const why = tls === 0 ? absent : message`no TLS connection carried a Kafka request`;
   return {
-    title: tls === 0 ? absent : message`${nothing} in ${say.counted(tls, 'TLS connection')}`,
-    text: [nothing, ...(undecrypted.length > 0 ? undecrypted : [why])],
+    title: isEncrypted ? message`the traffic is encrypted with TLS, so ${nothing}` : absent,
+    text: [nothing, ...(isEncrypted ? undecrypted : [why])],
     count: 1,
     harm: null,
   };

@@ -20,7 +20,7 @@ export const nagleDelay: Rule = {
         title: message`${sender.short} waited ${say.times(count)} for a delayed ACK, ${average} on average`,
         text: [
           message`${sender.full} held small writes back ${say.times(count)}, for ${average} on average`,
-          message`these writes left only when a delayed ACK of ${receiver.full} arrived`,
+          message`these writes were sent only when a delayed ACK of ${receiver.full} arrived`,
         ],
         probableCause: message`the sender has Nagle's algorithm on (no TCP_NODELAY)`,
       };

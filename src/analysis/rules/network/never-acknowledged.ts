@@ -88,7 +88,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
   return {
     title: message`traffic ${way('short')} stalled for ${time}`,
     text: [
-      message`data ${way('full')} was not acknowledged for ${time}${despite}`,
+      message`TCP data ${way('full')} was not acknowledged for ${time}${despite}`,
       ...why,
       hasRecovered && message`then the ${say.plural(connections, 'connection')} recovered`,
     ],

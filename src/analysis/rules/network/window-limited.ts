@@ -45,7 +45,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): OwnFiel
     title: message`throughput from ${from.short} to ${to.short} was limited to ${rate} per connection`,
     text: [
       message`only ${flight} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
-      say.joined(', and ', message`while so limited, each connection reached ${rate}`, produce),
+      say.joined(', and ', message`that limited each connection to ${rate}`, produce),
       isScaleKnown
         ? windowSentence(fault.causes, sender)
         : message`the capture cannot tell which buffer or window was the limit, because it lacks the window scale from the handshake`,

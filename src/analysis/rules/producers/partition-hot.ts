@@ -75,7 +75,7 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
     // Each of several producers can stick to another partition at the same time.
     doubt:
       mayBeSticky || flows.length > 1
-        ? message`record keys were not examined, and records without a key normally stick to one partition for batch.size bytes`
+        ? message`this can be normal for records without a key, which stick to one partition for batch.size bytes; the keys were not examined`
         : null,
     about: { topics: [topic], clients },
     count: records,

@@ -46,7 +46,7 @@ export const producerBacklog: Rule = {
       const clients = unique(origins, ({ client }) => client);
       const effect = message`${say.clients(clients)} built up a backlog`;
       yield findingFrom(origins, {
-        title: message`records of ${say.client(origin.client)} waited up to ${say.duration(growth)} longer than before`,
+        title: message`a backlog in ${say.client(origin.client)} delayed its records by up to ${say.duration(growth)}`,
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,

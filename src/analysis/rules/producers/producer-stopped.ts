@@ -40,8 +40,8 @@ export const producerStopped: Rule = {
         title: message`${say.client(failure.latest.client)} stopped producing after ${say.error(failure.code)}`,
         text: [
           message`${effect} after ${say.error(failure.code)}`,
-          message`the capture shows no Produce request there in its last ${say.duration(millis)}`,
-          message`before the error, its longest pause was about ${say.duration(pause)}`,
+          message`the last ${say.duration(millis)} of the capture show no further write`,
+          message`before the error, the longest pause between writes was about ${say.duration(pause)}`,
         ],
         about: { topics, errors: [failure.code] },
         first: failure.last,

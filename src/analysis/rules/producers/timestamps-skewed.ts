@@ -46,7 +46,7 @@ export const timestampsSkewed: Rule = {
       // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
       const isLost = unit === 'seconds' && group.some(({ isDeleted }) => isDeleted);
       yield findingFrom(origins, {
-        title: message`${say.client(origin.client)} wrote timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
+        title: message`${say.client(origin.client)} wrote records with timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
         text: [
           unit
             ? message`${wrote} with timestamps such as ${timestamp}, which is ${wrongDate}`

@@ -92,7 +92,7 @@ function endingChange(causingChange: CausingChange, { failures, last }: ErrorSum
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {
   const held = 'resource' in cause.change && cause.origin && fix.origin && say.duration(elapsed(cause.at, fix.at));
   const action = message`${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix, cause))}`;
-  return message`this lasted until ${action}${held ? message`, when the new value had held for ${held}` : ''}`;
+  return message`this lasted until ${action}${held ? message`, ${held} after the change` : ''}`;
 }
 
 /** What became of the change, and the clients that this text names. */

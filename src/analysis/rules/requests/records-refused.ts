@@ -97,9 +97,9 @@ function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof una
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
     text: [
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
-      message`${closer} closed the connection right after such a Produce ${say.times(origins.length)}`,
+      message`${closer} closed the connection right after one of these requests ${say.times(origins.length)}`,
       large &&
-        message`these requests had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.counted(large.others, 'other such request')} had at most ${say.bytes(large.largestOtherBytes)}`,
+        message`the requests before a close had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.counted(large.others, 'other Produce request')} had at most ${say.bytes(large.largestOtherBytes)}`,
       message`with acks=0, closing the connection is a broker's only way to report an error`,
     ],
     probableCause: large?.sizes.every(mayExceedLimit)

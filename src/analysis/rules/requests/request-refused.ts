@@ -65,8 +65,9 @@ function identityOf(cluster: Cluster, failure: Failure): unknown {
 function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   const { failure, clients, apis, codes, resources, responses } = summary;
   const { origin, code, resource, details } = failure;
-  // A broker's error message about configs is specific enough to need no hint. Its message about a coordinator only repeats the error.
-  const hint = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hintOf(cluster, failure, failure.last);
+  // A broker's error message about configs is specific enough to need no hint, but it doesn't point out a space in a topic's name.
+  const isExplained = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS && resource?.name === resource?.name.trim();
+  const hint = isExplained ? null : hintOf(cluster, failure, failure.last);
   const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   return errorFinding(summary, {

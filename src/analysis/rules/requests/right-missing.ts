@@ -1,8 +1,17 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { aclResourceMessage } from '../../../contract/access-words.ts';
 import { type Message, message } from '../../../contract/message.ts';
+import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { aclMessage, explainRefusal, possibleDenials, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
+import {
+  aclMessage,
+  explainRefusal,
+  furtherAclSentence,
+  possibleDenials,
+  type Refusal,
+  refusalOf,
+} from '../../findings/wording/acl-sentences.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
@@ -19,7 +28,7 @@ export const rightMissing: Rule = {
     title: 'Missing ACL',
     what:
       'Brokers refused requests because the principal lacks an ACL. The finding names the operation and the resource. ' +
-      'Where the capture shows ACLs, it also names the one that decided, or else the nearest one and why it does not match.',
+      'Where the capture shows ACLs, it also names the one that decided, or else the most similar one and why it does not match.',
     causes: [
       'No ACL allows the operation on the resource.',
       'A DENY overrides the ALLOW.',
@@ -64,16 +73,18 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   const isPlural = principals.length > 0 ? principals.length > 1 : clients.length > 1;
   const who =
     principals.length > 0
-      ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(say.principal))}`
+      ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(principalName))}`
       : message`the ${say.plural(clients.length, 'client')}`;
+  const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.origin.apiKey, acls[0]) : null;
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
   return errorFinding(summary, {
-    title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1)}`,
+    title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1, further !== null)}`,
     text: [
       message`${say.listed(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
       message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.listed(acls.map(aclMessage)) : 'these requests'}`,
       ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
+      !hasAcl && further,
       mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
       successSentence(cluster, summary.failures),
       ...peerSentences(cluster, summary),
@@ -90,16 +101,21 @@ function aboutOneOfSeveral({ access }: Refusal, sentences: Sentences): Sentences
   return first ? [message`for ${aclMessage(access)}, ${first}`, ...others] : [];
 }
 
+function principalName(name: string): Message {
+  return message`${say.principal(name)}${name === ANONYMOUS ? ' (no login)' : ''}`;
+}
+
 function verbOf(hasAcl: boolean, isPlural: boolean) {
   if (hasAcl) return isPlural ? 'were denied' : 'was denied';
   return isPlural ? 'lack' : 'lacks';
 }
 
-/** The part of the title that follows the clients. */
-function briefAcls(acls: readonly MissingAcl[], hasAcl: boolean, isPlural: boolean): Message {
+/** The part of the title that follows the clients. It names no operation if granting that one may not be enough. */
+function briefAcls(acls: readonly MissingAcl[], hasAcl: boolean, isPlural: boolean, mayNeedMore: boolean): Message {
   const [first] = acls;
   const verb = verbOf(hasAcl, isPlural);
   if (first === undefined) return message`${verb} an ACL`;
+  if (mayNeedMore && !hasAcl && first.name !== null) return message`${verb} an ACL for ${aclResourceMessage(first)}`;
   if (acls.length === 1) return message`${verb} ${hasAcl ? '' : 'an ACL for '}${aclMessage(first)}`;
   return message`${verb} ${say.counted(acls.length, hasAcl ? 'operation' : 'ACL')}, including ${aclMessage(first)}`;
 }

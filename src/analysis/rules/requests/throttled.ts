@@ -16,7 +16,7 @@ export const throttled: Rule = {
     title: 'Quota exceeded',
     what:
       'A client exceeded its quota. The broker then stops reading from its connection for a while (KIP-219). To the client, that looks like a slow broker. ' +
-      'Where the capture shows quotas, the finding names the one that applies, or else the nearest one.',
+      'Where the capture shows quotas, the finding names the one that applies, or else the most similar one.',
     causes: [
       'The client sends or fetches more than its quota allows.',
       'Other clients with the same user or client id share the quota.',
@@ -43,7 +43,11 @@ export const throttled: Rule = {
       yield errorFinding(summary, {
         about: { clientIds: namesInQuotas(quotas, 'client-id') },
         title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
-        text: [effectSentence(summary), message`the throttle time was in responses to ${say.listed(apis.map(say.api))}`, ...sentences],
+        text: [
+          effectSentence(summary),
+          message`brokers reported the throttling in their responses to ${say.listed(apis.map(say.api))}`,
+          ...sentences,
+        ],
         probableCause,
       });
     }

@@ -64,7 +64,7 @@ function describe(cluster: Cluster, created: NonEmpty<ReturnType<typeof detect>[
     title: message`Metadata was requested for ${missing}, which then appeared`,
     text: [
       message`${say.actor(origin)} asked for the metadata of ${say.topics(topics)}, which did not exist`,
-      message`${isOne ? 'the topic' : 'each topic'} existed within seconds`,
+      message`seconds later, ${isOne ? 'the topic' : 'each topic'} existed`,
     ],
     probableCause: !isDisabled && message`a broker auto-created ${isOne ? 'it' : 'them'} (${say.configKey(AUTO_CREATE)})`,
     isProbableCauseDeeper: true,

@@ -11,8 +11,8 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'retention.ms': {
     text:
-      'How long records are kept: a whole segment is deleted once its newest record is this old. It applies if cleanup.policy ' +
-      'includes "delete"; -1 is no time limit, but retention.bytes still applies.',
+      'How long records are kept. Only whole segments are deleted, once their newest record is this old, so older records can ' +
+      'remain. It applies if cleanup.policy includes "delete"; -1 is no time limit, but retention.bytes still applies.',
     dependsOn: ['cleanup.policy', 'segment.ms', 'segment.bytes', 'message.timestamp.type', 'broker:log.retention.check.interval.ms'],
   },
   'retention.bytes': {

@@ -12,7 +12,8 @@ export const scenes: readonly Scene[] = [
         [1, 4, 7, 10, 13].map((at) => write(at, 2)),
       ),
     ],
-    script: /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 came late, by up to 2 s\. This delayed client "shop"\.$/,
+    script:
+      /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 were slow, with a delay of up to 2 s\. This affected client "shop"\.$/,
     nearMiss: [
       connectionFrom(
         'shop',

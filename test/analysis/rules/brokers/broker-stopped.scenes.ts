@@ -54,7 +54,7 @@ export const scenes: readonly Scene[] = [
     code: 'broker-stopped',
     about: 'stays down, unlike one that keeps a connection',
     trigger: [monitor, ...closedAt(10), refusedAt(12)],
-    script: /^problem: .* The broker was not seen again\.$/,
+    script: /^problem: .* The capture does not show the broker coming back\.$/,
     nearMiss: [monitor, ...closedAt(10), refusedAt(12), servedAt(4, 30)],
   },
   {

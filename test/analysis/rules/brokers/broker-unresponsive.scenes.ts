@@ -13,7 +13,7 @@ export const scenes: readonly Scene[] = [
     about: 'responds to nothing, unlike a leader that holds back only acks=all',
     trigger: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6), takes: 10 }])],
     script:
-      /^problem: No response came from broker 1 for 10 s \| Broker 1 .* responded to nothing for 10 s.* Then the broker recovered\. Probably the broker was frozen\.$/,
+      /^problem: No response came from broker 1 for 10 s \| Broker 1 .* sent no response for 10 s.* Then the broker recovered\. Probably the broker was frozen\.$/,
     nearMiss: [monitor, heldBack, connectionFrom('other', [write(6, 10)])],
   },
   {
@@ -31,7 +31,7 @@ export const scenes: readonly Scene[] = [
     code: 'broker-unresponsive',
     about: 'a silent follower is blamed, not its leader',
     trigger: [monitor, follower(steadily.filter((at) => at < 6 || at > 24)), heldBack],
-    script: /^problem: Broker 3 .* was silent as a follower for 20 s/,
+    script: /^problem: Broker 3 .* was silent for 20 s, and did not fetch/,
     also: ['answers-slow'],
     nearMiss: [monitor, follower(steadily), heldBack],
   },

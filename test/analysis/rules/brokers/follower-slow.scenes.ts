@@ -32,7 +32,7 @@ export const scenes: readonly Scene[] = [
     about: 'beside a fast one, unlike followers that are equally slow',
     trigger: [monitor, confirming(2, 0.005), confirming(3, 0.4), writing(0.5)],
     script:
-      /^problem: Writes with acks=all waited for broker 3, .* \| Broker 3 \(10.0.0.3\) confirmed records 400 ms after broker 1 sent them .* Broker 2 took 5 ms.* of client "shop"\. Those Produce requests took 500 ms/,
+      /^problem: Writes with acks=all waited for broker 3, .* \| Broker 3 \(10.0.0.3\) took 400 ms .* fetched from broker 1.* broker 2 took 5 ms.* of client "shop"\. Those Produce requests took 500 ms/,
     nearMiss: [monitor, confirming(2, 0.3), confirming(3, 0.4), writing(0.5)],
   },
   {
@@ -60,7 +60,8 @@ export const scenes: readonly Scene[] = [
     code: 'follower-slow',
     about: 'after a longer normal time has no round trip and no cause, unlike two that became slow together',
     trigger: [monitor, confirming(2, 0.005, { rounds: 28 }), confirming(3, 0.4, { rounds: 28, slowFrom: 18 }), writing(0.5)],
-    script: /confirmed records 400 ms after broker 1 sent them \(median\)\. Broker 2 took 5 ms\. (?!.*Probably)/,
+    script:
+      /took 400 ms \(median\) to confirm the records that it fetched from broker 1\. By comparison, broker 2 took 5 ms\. (?!.*Probably)/,
     nearMiss: [monitor, ...[2, 3].map((nodeId) => confirming(nodeId, 0.4, { rounds: 28, slowFrom: 18 })), writing(0.5)],
   },
   {

@@ -8,7 +8,7 @@ export const scenes: readonly Scene[] = [
     about: 'a replica leaves, unlike one that is reassigned',
     trigger: [monitor, connectionFrom('ui', [ordersMetadata(10, { isrNodes: [1, 2] })])],
     script:
-      'notice: At least 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
+      'notice: At least 1 partition was under-replicated while broker 3 was out of sync | Broker 3 had left the ISR of partition 0 of topic "orders" by the time shown. It rejoined the ISR later.',
     nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {
@@ -24,14 +24,14 @@ export const scenes: readonly Scene[] = [
         ].map((isrNodes, at) => ordersMetadata(10 * at, { isrNodes })),
       ),
     ],
-    script: /Broker 3 was missing from the ISR .* The capture does not show its return/,
+    script: /Broker 3 was missing from the ISR .* The capture does not show it rejoining/,
     nearMiss: [monitor],
   },
   {
     code: 'isr-shrunk',
     about: 'is a problem where acks=all waited for it',
     trigger: [monitor, heldBack, connectionFrom('ui', [ordersMetadata(17, { isrNodes: [1, 2] })])],
-    script: /^problem: .* \| Broker 3 left the ISR .* One Produce request of client "shop" waited 10 s\.$/,
+    script: /^problem: .* \| Broker 3 had left the ISR .* One Produce request of client "shop" waited 10 s\.$/,
     also: ['answers-slow'],
     nearMiss: [monitor, heldBack],
   },

@@ -85,8 +85,11 @@ test('late responses are related to followers only if the topic has some', async
   const slow = (state: State): ScriptedConnection[] => [
     connectionFrom('shop', [listing(0, state), ...[1, 4, 7, 10, 13].map((at) => write(at, 0, 2))]),
   ];
-  t.regex((await textsOf('answers-slow', slow(hasTwo))).join(), /Such requests also wait for every follower in the ISR\.$/);
-  t.regex((await textsOf('answers-slow', slow([1, [1], [1]]))).join(), /This delayed client "shop"\.$/);
+  t.regex(
+    (await textsOf('answers-slow', slow(hasTwo))).join(),
+    /A slow follower can also cause this, because these requests wait for the whole ISR\.$/,
+  );
+  t.regex((await textsOf('answers-slow', slow([1, [1], [1]]))).join(), /This affected client "shop"\.$/);
   const [finding] = await findingsIn(recording('slow-broker-without-followers'));
   t.is(finding?.code, 'answers-slow');
   t.notRegex(JSON.stringify(finding), /follower/);
@@ -115,7 +118,7 @@ test('a kill just after an election is not a controlled shutdown', async (t) => 
 
 test('a handover that lost records says so', async (t) => {
   const [text = ''] = await textsOf('broker-stopped', recording('acknowledged-then-lost'));
-  t.regex(text, /The log lost 11 records that this broker had acknowledged\./);
+  t.regex(text, /The cluster lost 11 records that this broker had acknowledged\./);
 });
 
 test('a batch is no duplicate if the log lost one of its copies', async (t) => {
@@ -124,7 +127,7 @@ test('a batch is no duplicate if the log lost one of its copies', async (t) => {
 
 test('a cut path does not stall a client that connects after it', async (t) => {
   const [text = ''] = await textsOf('never-acknowledged', recording('cut-before-a-client-starts'));
-  t.regex(text, /^Data from clients "broker-2-fetcher-0" and "broker-2-txn-marker-sender" on /);
+  t.regex(text, /^TCP data from clients "broker-2-fetcher-0" and "broker-2-txn-marker-sender" on /);
 });
 
 test('NOT_LEADER_OR_FOLLOWER is routine if a retry merges two refused batches', async (t) => {

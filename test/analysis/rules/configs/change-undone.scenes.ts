@@ -10,7 +10,7 @@ export const scenes: readonly Scene[] = [
       'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
       'Client "oncall" set segment.ms of topic "orders" to 1 hour. ' +
       'Client "ops" reverted that client\'s changes twice, the first time after 2 s. The last of these changes was by client "ops". ' +
-      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: the default).',
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
   },
 ];

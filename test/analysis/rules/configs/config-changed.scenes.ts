@@ -14,7 +14,7 @@ export const scenes: readonly Scene[] = [
     script:
       'notice: Config retention.ms of topic "orders" was deleted | ' +
       'Client "ops" deleted retention.ms of topic "orders". The capture does not show what was set before. ' +
-      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: the default).',
     nearMiss: [ops(retention(0, week), remove(1, 'retention.ms'))],
   },
   {
@@ -25,7 +25,7 @@ export const scenes: readonly Scene[] = [
       'notice: 5 configs of topic "orders" were set | Client "ops" set 5 configs of topic "orders". ' +
       'It set flush.ms to 1 hour and segment.ms to 1 hour. It also set segment.jitter.ms to 1 hour. ' +
       'The others were delete.retention.ms and file.delete.delay.ms. The capture does not show what was set before. ' +
-      'As far as the capture shows, the new values still held at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later.',
     nearMiss: [ops(alter(1, 'topic:orders', manyKeys, { errorCode: 40 }))],
   },
   {
@@ -35,7 +35,7 @@ export const scenes: readonly Scene[] = [
     script:
       'notice: Config local.retention.ms of topic "orders" was changed to the same as retention.ms | ' +
       'Client "ops" changed local.retention.ms of topic "orders" from 1 hour to the same as retention.ms. ' +
-      'As far as the capture shows, the value was still the same as retention.ms at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: the same as retention.ms).',
     nearMiss: changing('local.retention.ms', '-2', '-2'),
   },
   {
@@ -53,7 +53,7 @@ export const scenes: readonly Scene[] = [
       'notice: 2 configs of broker 1 were set | Client "ops" set 2 configs of broker 1. ' +
       'It set ssl.key.password to a secret value and log.cleanup.policy by adding compact. ' +
       'The capture does not show what was set before. ' +
-      'As far as the capture shows, the new values still held at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later.',
     also: ['secrets-readable'],
     nearMiss: [ops(alter(1, 'broker:1', [['ssl.key.password', SET, 'made-up']], { validateOnly: true }))],
   },
@@ -65,7 +65,7 @@ export const scenes: readonly Scene[] = [
       'notice: Config leader.replication.throttled.replicas of 9 topics was set | ' +
       'Client "ops" set leader.replication.throttled.replicas of topics "t1", "t2", "t3" and 6 more, in 9 writes. ' +
       'The first one set leader.replication.throttled.replicas to "0:0". The capture does not show what was set before. ' +
-      'As far as the capture shows, the new values still held at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later.',
     nearMiss: changing('retention.ms', week, hour),
   },
 ];

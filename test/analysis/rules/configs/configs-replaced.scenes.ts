@@ -9,7 +9,7 @@ export const scenes: readonly Scene[] = [
     trigger: [ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
     script:
       'notice: AlterConfigs replaced all configs of topic "orders" | ' +
-      'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
+      'Client "ops" sent AlterConfigs for topic "orders" with only segment.ms. ' +
       'That API replaces all configs, so any other override went back to the default. ' +
       'The capture does not show which overrides existed.',
     also: ['config-changed'],

@@ -14,9 +14,9 @@ export const scenes: readonly Scene[] = [
     trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), afterReset)],
     script:
       'problem: AlterConfigs reset retention.ms of topic "orders" to the default | ' +
-      'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
+      'Client "ops" sent AlterConfigs for topic "orders" with only segment.ms. ' +
       'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records are then deleted sooner. ' +
-      'As far as the capture shows, the value was still 7 days at its end, 1 s later.',
+      'No further change was seen before the capture ended 1 s later (last value: 7 days).',
     also: ['config-changed'],
     nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
   },
@@ -29,9 +29,9 @@ export const scenes: readonly Scene[] = [
     ],
     script:
       'problem: AlterConfigs reset segment.ms of 5 topics to the default | ' +
-      'Client "ops" used AlterConfigs on topics "t1", "t2", "t3" and 2 more, and named no configs. ' +
+      'Client "ops" sent AlterConfigs for topics "t1", "t2", "t3" and 2 more with no configs. ' +
       'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default. ' +
-      'As far as the capture shows, the value was still the default at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: the default).',
     also: ['config-changed'],
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },

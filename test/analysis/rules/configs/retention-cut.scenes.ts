@@ -34,7 +34,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     nearMiss: changing('retention.ms', week, '-1'),
   },
   {
@@ -57,7 +57,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     nearMiss: [ops(read(1, { 'cleanup.policy': 'compact', 'retention.ms': week }), set(2, 'retention.ms', hour))],
   },
   {
@@ -68,7 +68,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from unlimited to 7 days | ' +
       'Client "ops" cut retention.ms of topic "orders" from unlimited back to the default of 7 days. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 7 days at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 7 days).',
     nearMiss: [ops(retention(1, hour, OWN), remove(2, 'retention.ms', '1'), retention(3, week))],
   },
   {
@@ -84,7 +84,7 @@ export const scenes: readonly Scene[] = [
       'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
       'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     nearMiss: [
       ops(
         read(1, { 'log.retention.ms': null, 'log.retention.hours': '1' }, STATIC, 'broker:1'),
@@ -100,7 +100,7 @@ export const scenes: readonly Scene[] = [
       'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
       'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     nearMiss: [ops(retention(1, week, OWN), set(2, 'log.retention.ms', hour, 'broker:'))],
   },
   {
@@ -111,7 +111,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of 5 topics was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topics "t1", "t2", "t3" and 2 more from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     also: ['config-changed'],
     nearMiss: [ops(...topics(5).map((name, at) => set(at, 'retention.ms', hour, name)))],
   },
@@ -123,7 +123,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     nearMiss: [ops(...[1, 2, 3, 4].map((at) => retention(at, at % 2 === 0 ? hour : week, OWN)))],
   },
   {
@@ -134,7 +134,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, 18 s later.',
+      'No further change was seen before the capture ended 18 s later (last value: 1 hour).',
     nearMiss: [atOtherBroker(retention(1, week), retention(20, week)), ops(set(2, 'retention.ms', hour))],
   },
   {
@@ -145,7 +145,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "laptop" (User:alice) cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 1 hour).',
     nearMiss: [ops(retention(1, week)), forwarded(alter(2, 'topic:orders', [['retention.ms', SET, hour]], { errorCode: 29 }))],
   },
   {
@@ -159,7 +159,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, 29 s later.',
+      'No further change was seen before the capture ended 29 s later (last value: 1 hour).',
     also: ['brokers-disagree'],
     nearMiss: [
       ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
@@ -174,7 +174,7 @@ export const scenes: readonly Scene[] = [
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" may have cut retention.ms of topic "orders" from 7 days to 1 hour. No response confirms the request. ' +
       'Brokers delete any records beyond the new limit at their next retention check. ' +
-      'As far as the capture shows, the value was still 1 hour at its end, 18 s later.',
+      'No further change was seen before the capture ended 18 s later (last value: 1 hour).',
     nearMiss: [oncall(retention(1, week)), ops({ ...set(2, 'retention.ms', hour), response: null })],
   },
 ];

@@ -11,7 +11,7 @@ export const scenes: readonly Scene[] = [
       'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
       'Client "ops" changed min.insync.replicas of topic "orders" from 3 to 2. ' +
       'Writes with acks=all are then acknowledged with fewer copies. ' +
-      'As far as the capture shows, the value was still 2 at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: 2).',
     nearMiss: [...changing('min.insync.replicas', '2', '3'), oncall(set(9, 'min.insync.replicas', '2'))],
   },
   {
@@ -22,7 +22,7 @@ export const scenes: readonly Scene[] = [
       'problem: Unclean leader election was enabled for topic "orders" | ' +
       'Client "ops" set unclean.leader.election.enable of topic "orders" to true. ' +
       'An out-of-sync replica may then become leader, which loses records. ' +
-      'As far as the capture shows, the value was still true at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: true).',
     nearMiss: changing('unclean.leader.election.enable', 'true', 'TRUE'),
   },
   {
@@ -33,7 +33,7 @@ export const scenes: readonly Scene[] = [
       'problem: Deletion of old records was enabled for topic "orders" | ' +
       'Client "ops" changed cleanup.policy of topic "orders" from compact to compact,delete. ' +
       'Retention will then delete old records, even the latest of a key. ' +
-      'As far as the capture shows, the value was still compact,delete at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: compact,delete).',
     nearMiss: changing('cleanup.policy', 'compact,delete', 'compact'),
   },
   {
@@ -44,7 +44,7 @@ export const scenes: readonly Scene[] = [
       'problem: Compaction was enabled for topic "orders" | ' +
       'Client "ops" changed cleanup.policy of topic "orders" from delete to compact. ' +
       'Compaction will keep only the latest record of each key. ' +
-      'As far as the capture shows, the value was still compact at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: compact).',
     nearMiss: changing('cleanup.policy', 'compact,delete', 'delete, compact'),
   },
   {
@@ -55,7 +55,7 @@ export const scenes: readonly Scene[] = [
       'problem: Remote storage was disabled for topic "orders" | ' +
       'Client "ops" changed remote.storage.enable of topic "orders" from true to false. ' +
       'The segments in remote storage will be deleted. ' +
-      'As far as the capture shows, the value was still false at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later (last value: false).',
     nearMiss: changing('remote.storage.enable', 'false', 'true'),
   },
   {
@@ -66,7 +66,7 @@ export const scenes: readonly Scene[] = [
       'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
       'Client "ops" changed min.insync.replicas of topic "orders" from 2 back to the default of 1. ' +
       'Writes with acks=all are then acknowledged with fewer copies. ' +
-      'As far as the capture shows, the value was still 1 at its end, 1 s later.',
+      'No further change was seen before the capture ended 1 s later (last value: 1).',
     nearMiss: [
       ops(read(1, { 'min.insync.replicas': '1' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '2' })),
     ],

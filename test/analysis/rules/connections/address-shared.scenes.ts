@@ -16,14 +16,14 @@ export const scenes: readonly Scene[] = [
     code: 'address-shared',
     about: 'brokers in turn, unlike one that was replaced',
     trigger: [brokers(1, 2, 1)],
-    script: /^notice: Address 10.0.0.1:9092 leads to 2 brokers in turn \| Brokers 1 and 2 /,
+    script: /^notice: Address 10.0.0.1:9092 is shared by 2 brokers \| Brokers 1 and 2 /,
     nearMiss: [brokers(1, 2, 2)],
   },
   {
     code: 'address-shared',
     about: 'clusters in turn',
     trigger: [clusters('red', 'blue', 'red')],
-    script: /Clusters "red" and "blue" responded in turn/,
+    script: /Clusters "red" and "blue" took turns responding/,
     nearMiss: [clusters('red', 'blue')],
   },
   {

@@ -52,7 +52,7 @@ export const scenes: readonly Scene[] = [
     code: 'advertised-unreachable',
     about: 'localhost, unless a port is forwarded',
     trigger: [{ script: [local] }],
-    script: /Client "tool" reached the bootstrap server, but not .* On host 10.0.0.9, a loopback address leads to the client's own host/,
+    script: /Client "tool" reached the bootstrap server, but not .* For a client on host 10.0.0.9, a loopback address means its own host/,
     nearMiss: [{ script: [local] }, served],
   },
   {
@@ -73,7 +73,7 @@ export const scenes: readonly Scene[] = [
     code: 'advertised-unreachable',
     about: 'a producer id is part of the bootstrap, unlike a Produce',
     trigger: [{ script: [local, producerId] }],
-    script: /sent only bootstrap requests/,
+    script: /no request beyond bootstrapping/,
     nearMiss: [{ script: [local, producerId, written] }],
   },
 ];

@@ -17,7 +17,7 @@ export const scenes: readonly Scene[] = [
     about: 'three commits that stand, not two',
     trigger: committing(4, () => 1),
     script:
-      /^notice: .* \| Client "reader" of group "billing" .* up to offset 39 and committed 39, not 40\. Probably the client commits one too low/,
+      /^notice: .* \| Client "reader" of group "billing" .* up to offset 39 and committed 39, not 40\. Probably the client commits .* one too low/,
     nearMiss: committing(3, () => 1),
   },
   {
@@ -31,7 +31,7 @@ export const scenes: readonly Scene[] = [
     code: 'commit-too-low',
     about: 'each start gets the last record again; not where that offset is a marker',
     trigger: range(3).map((n) => connectionOnPort('reader', n, reads(9 * n, 9, 1, 10), commits(9 * n + 1, 9))),
-    script: /3 connections of the client began by fetching the last record\./,
+    script: /fetched the last record again at the start of 3 connections\./,
     nearMiss: range(3).map((n) =>
       connectionOnPort(
         'reader',

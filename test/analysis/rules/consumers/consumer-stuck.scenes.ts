@@ -64,7 +64,7 @@ export const scenes: readonly Scene[] = [
     code: 'consumer-stuck',
     about: 'each restart has a new client id; four starts are too few',
     trigger: restarts(5),
-    script: /"consumer-4" .* of group "billing" is stuck at offset 7 .* started over at that offset 5 times/,
+    script: /"consumer-4" .* of group "billing" is stuck at offset 7 .* went back to that offset 5 times/,
     nearMiss: restarts(4),
   },
   {

@@ -32,12 +32,12 @@ const crashes = (count: number, other: (start: number) => number) =>
 
 const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp]> = {
   'fetched on for 14 seconds': [[consumerConnection(keepsFetching(14), passesOver(14))], /^$/],
-  'fetched on for 29 seconds': [[consumerConnection(keepsFetching(29), passesOver(29))], /^notice: .* from a slow record\.$/],
+  'fetched on for 29 seconds': [[consumerConnection(keepsFetching(29), passesOver(29))], /^notice: .* just takes long to process\.$/],
   'fetched on for 31 seconds': [
     [consumerConnection(keepsFetching(31), passesOver(31))],
     /^problem: .* beyond offset 7 in partition 0 .* up to offset 326\. .* for 31 s, while partition 1 .* fails on the record at offset 7\.$/,
   ],
-  'fetched once, 59 seconds ago': [[consumerConnection(fetchesOnce, passesOver(59))], /^notice: .* from a paused partition\.$/],
+  'fetched once, 59 seconds ago': [[consumerConnection(fetchesOnce, passesOver(59))], /^notice: .* only paused the partition\.$/],
   'fetched once, 61 seconds ago': [[consumerConnection(fetchesOnce, passesOver(61))], /^problem: .* advanced\.$/],
   'committed at last': [[consumerConnection(keepsFetching(40), passesOver(40), commitsBoth(41, 41, 417))], /^$/],
   'not fetched, because it is idle': [[consumerConnection(reads(0, 7, 0, 7), passesOver(61))], /^$/],
@@ -52,14 +52,17 @@ const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp
     ],
     /^notice: .* just commits this partition rarely\.$/,
   ],
-  'not committed before a restart either': [restarts(10), /^problem: .* stopped at the same offset before it restarted or rejoined\./],
+  'not committed before a restart either': [
+    restarts(10),
+    /^problem: .* stopped at the same offset before and after it restarted or rejoined\./,
+  ],
   'the start of three processes that advance in the other partition': [
     crashes(3, (n) => n),
-    /^problem: .* started over at that offset 3 times/,
+    /^problem: .* went back to that offset 3 times/,
   ],
   'the start of two processes that advance in the other partition': [crashes(2, (n) => n), /^$/],
   'the start of three processes that advance nowhere': [crashes(3, () => 0), /^$/],
-  'committed just before a restart': [restarts(2), /^notice: .* from a paused partition\.$/],
+  'committed just before a restart': [restarts(2), /^notice: .* only paused the partition\.$/],
 };
 
 for (const [name, [connections, expected]] of Object.entries(cases)) {

@@ -32,7 +32,7 @@ export const scenes: readonly Scene[] = [
     about: 'the default limit; not where the group has a higher one',
     trigger: [worker(1, failing(5), shareFetch(10))],
     script:
-      /reached the default delivery limit .* That is the default delivery limit, and the capture shows no further delivery\. The capture lacks the group's own/,
+      /reached the default delivery limit .* That is the default delivery limit, and the capture shows no further delivery\. The capture does not show whether the group overrides/,
     nearMiss: [limit(6), worker(1, failing(5), shareFetch(10))],
   },
   {

@@ -68,6 +68,6 @@ for (const [perSecond, severity] of [
     const connections = [writer, lagging((n) => n * perSecond), connectionOnPort('reader', 1, slow)];
     const found = (await findingsIn(connections)).find(({ code }) => code === 'lag-growing');
     t.is(found?.severity, severity);
-    t.is(found?.text.includes('late, which can account for this much lag'), severity === 'notice');
+    t.is(found?.text.includes('delayed by up to 3 s, which can account for this much lag'), severity === 'notice');
   });
 }

@@ -87,7 +87,7 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   'a hang of 14 seconds': [[writer(24), consumerConnection(works(10), beats(24))], null],
   'a hang of 15 seconds': [
     [writer(25), consumerConnection(works(10), beats(25))],
-    /^notice: .*too short to tell this from a slow poll or a pause\.$/,
+    /^notice: .*too short to tell a hang from a slow poll or a pause\.$/,
   ],
   'a hang of 59 seconds': [[writer(69), consumerConnection(works(10), beats(69))], /^notice: /],
   'a hang of 60 seconds': [
@@ -267,7 +267,7 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   ],
   'a hang since before the capture, within max.poll.interval.ms': [
     [writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 300)],
-    /^notice: .*"reader" in the group, but no accepted commit there\. The capture is too short/,
+    /^notice: .*"reader" in the group, but no successful commit in these partitions\. The capture is too short/,
   ],
   'a hang since before the capture, beyond it': [[writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 302)], /^problem: /],
   'a group that nobody uses': [[writer(400, 10), exporter(0, 1, 400)], null],
@@ -339,7 +339,7 @@ const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
   'a longer transaction': [[consumerConnection(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
   'regular long transactions': [
     [consumerConnection(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))],
-    /^notice: .* took at least 50 s\.$/,
+    /^notice: .* was open for at least 50 s\.$/,
   ],
   'a transaction thrice as long as before': [
     [consumerConnection(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))],

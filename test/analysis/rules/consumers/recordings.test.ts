@@ -52,7 +52,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
     /"translating" may have exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
     /In 2 of these cases, the consumer left 13 s after/,
     /from offset 26 in partitions 0 and 1/,
-    /may only have been prefetched/,
+    /does not prove that they were processed twice/,
   ],
   [
     'poll-static-librdkafka.coordinator',

@@ -16,7 +16,7 @@ export const scenes: readonly Scene[] = [
     code: 'records-passed-over',
     about: 'a reset to the end on a new connection; not a replica that was behind',
     trigger: [consumerConnection(outOfRange(2, 10)), connectionOnPort('reader', 1, reads(3, 1000, 0, 1000, { logStartOffset: 20 }))],
-    script: /990 records .* 10 had been deleted\. The client jumped over 980 more that were still in the log/,
+    script: /990 records .* 10 had been deleted\. The other 980 were still in the log/,
     nearMiss: [consumerConnection(outOfRange(2, 10), reads(3, 10, 1, 1000))],
   },
   {

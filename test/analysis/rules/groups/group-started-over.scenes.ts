@@ -22,14 +22,15 @@ export const scenes: readonly Scene[] = [
     code: 'group-started-over',
     about: 'only members that left before the last rebalance are counted',
     trigger: [...deployment(6), connectionOnPort('worker-0', 10, leave(2.5, 'm0')), connectionOnPort('worker-1', 11, leave(30, 'm1'))],
-    script: /in 5 s, while 6 members joined and 1 left\./,
+    script: /in 5 s, while members joined 6 times and left once\./,
     nearMiss: [...deployment(5), connectionOnPort('worker-0', 10, leave(2.5, 'm0'))],
   },
   {
     code: 'group-started-over',
     about: 'new pods replace old ones in turn',
     trigger: rollout,
-    script: /, while 3 new members replaced 3 old ones\. .* clients cart-\* \(6 pods\)\. Probably a rolling deployment or restart\.$/,
+    script:
+      /, while 3 new members replaced 3 old ones\. .* clients cart-\* \(6 pods\)\. Probably this was a rolling deployment or restart\.$/,
     nearMiss: rollout.slice(0, 4),
   },
   {
@@ -44,7 +45,7 @@ export const scenes: readonly Scene[] = [
     about: 'a deployment of many members',
     trigger: deployment(6),
     script:
-      'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while 6 members joined. Its members in the capture were clients worker-* (6 instances).',
+      'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while members joined 6 times. Its members in the capture were clients worker-* (6 instances).',
     nearMiss: deployment(5),
   },
 ];

@@ -75,7 +75,7 @@ export const scenes: readonly Scene[] = [
     trigger: [leavesEachMinute(50_000)],
     script:
       'problem: A consumer of group "billing" may have exceeded max.poll.interval.ms (50 s) twice | Client "worker" left group "billing" twice, but kept running. ' +
-      'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no accepted commit of the group. ' +
+      'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no successful commit by the group. ' +
       'Group "billing" rebalanced 3 times in 2 min. Probably the application exceeded max.poll.interval.ms.',
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
   },
@@ -143,7 +143,7 @@ export const scenes: readonly Scene[] = [
     script:
       'problem: Session timeout (45 s) expired twice in group "billing": no heartbeat for 58 s | ' +
       'Clients "a" and "b" of group "billing" sent neither a heartbeat nor a commit for up to 58 s. The session timeout is 45 s. ' +
-      'The coordinator had removed the members, and responded with UNKNOWN_MEMBER_ID. The capture shows no accepted commit of the group.',
+      'The coordinator had removed the members, and responded with UNKNOWN_MEMBER_ID. The capture shows no successful commit by the group.',
     also: ['request-refused'],
     nearMiss: [removed('a', 0, 40), removed('b', 1, 46)],
   },

@@ -58,7 +58,7 @@ export const scenes: readonly Scene[] = [
         leaders(11, 1, 1, 1),
       ),
     ],
-    script: /300 of the 300 records written to the topic's 3 partitions.* records without a key normally stick to one partition/,
+    script: /300 of the 300 records written to the topic's 3 partitions.* records without a key, which stick to one partition/,
     nearMiss: [
       connectionOnPort(
         'writer',

@@ -30,7 +30,7 @@ export const scenes: readonly Scene[] = [
         script: [...[18, 20, 22, 24, 26, 28].map((at) => writeBatch(at, 1, {})), writeBatch(30, 1, {}, { errorCode: INVALID_RECORD })],
       },
     ],
-    script: /no Produce request there in its last 40 s\./,
+    script: /last 40 s of the capture show no further write\./,
     nearMiss: accepted,
   },
   { ...stopped, about: 'not a short job', nearMiss: failsAfter([9, 10, 12, 14, 16, 18], 51) },

@@ -81,7 +81,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'the nearest quota is for another client id',
     [ops(listedQuota(0, 'client-id', 'Shop', 1024)), throttled],
-    /None of the cluster's quotas applies.* nearest is .*"Shop", but the client's id is "shop"/,
+    /None of the cluster's quotas applies.* most similar one is .*"Shop", but the client's id is "shop"/,
     false,
   ],
   ['the nearest quota has another key', [ops(quota(2, 'consumer_byte_rate', 1024)), throttled], /does not limit Produce/, false],

@@ -26,8 +26,8 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed twice after max.message.bytes of topic "orders" was set | ' +
       'Client "ops" set max.message.bytes of topic "orders" to 2 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (a resent record counts each time). ' +
-      'This lasted until client "oncall" removed the override, when the new value had held for 5 s. ' +
+      'The cluster refused up to 4 records (fewer if some were sent again). ' +
+      'This lasted until client "oncall" removed the override, 5 s after the change. ' +
       'At the end of the capture, max.message.bytes was the default.',
     also: ['records-refused', 'config-changed'],
     nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
@@ -40,8 +40,8 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed twice after max.message.bytes of topic "orders" was changed | ' +
       'Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (a resent record counts each time). The errors stopped, and a comparable request succeeded 4 s later. ' +
-      'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
+      'The cluster refused up to 4 records (fewer if some were sent again). The errors stopped, and a comparable request succeeded 4 s later. ' +
+      'No further change was seen before the capture ended 7 s later (last value: 1 KiB).',
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
   },
@@ -53,8 +53,8 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed twice after message.max.bytes of all brokers was set | ' +
       'Client "ops" set message.max.bytes of all brokers to 1 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (a resent record counts each time). The errors stopped, and a comparable request succeeded 4 s later. ' +
-      'As far as the capture shows, the value was still 1 KiB at its end, 7 s later.',
+      'The cluster refused up to 4 records (fewer if some were sent again). The errors stopped, and a comparable request succeeded 4 s later. ' +
+      'No further change was seen before the capture ended 7 s later (last value: 1 KiB).',
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
   },
@@ -66,7 +66,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed once after min.insync.replicas of topic "orders" was set | ' +
       'Client "ops" set min.insync.replicas of topic "orders" to 2. ' +
       'Then Produce from client "shop" failed once with NOT_ENOUGH_REPLICAS. ' +
-      'As far as the capture shows, the value was still 2 at its end, 1 s later.',
+      'No further change was seen before the capture ended 1 s later (last value: 2).',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1, TOO_FEW_REPLICAS), write(3, TOO_FEW_REPLICAS))],
   },
@@ -78,7 +78,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed once after cleanup.policy of topic "orders" was set | ' +
       'Client "ops" set cleanup.policy of topic "orders" to compact. ' +
       'Then Produce from client "shop" failed once with INVALID_RECORD. The cluster refused 2 records. ' +
-      'As far as the capture shows, the value was still compact at its end, 28 s later.',
+      'No further change was seen before the capture ended 28 s later (last value: compact).',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'cleanup.policy', 'compact'), set(4, 'cleanup.policy', 'delete')), shop(write(30, 87))],
   },
@@ -90,7 +90,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed once after an ACL on topic "orders" was deleted | ' +
       'Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". ' +
       'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
-      'This lasted until client "ops" created the ACL again. The change held for 3 s, and at the end of the capture the ACL existed.',
+      'This lasted until client "ops" created the ACL again. The change lasted 3 s, and at the end of the capture the ACL existed.',
     also: ['right-missing', 'cluster-changed'],
     nearMiss: [ops(aclChange(2, 'DeleteAcls', { operation: 11 })), denied],
   },
@@ -102,7 +102,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed once after an ACL on topic "ord" (a prefix) was created | ' +
       'Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). ' +
       'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
-      'As far as the capture shows, the change still held at its end, 1 s later.',
+      'No further change was seen before the capture ended 1 s later.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
   },
@@ -116,7 +116,7 @@ export const scenes: readonly Scene[] = [
       'The capture shows only some of the ACLs. ' +
       'With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. ' +
       'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
-      'As far as the capture shows, the change still held at its end, 1 s later. Probably the new ACL was the first on topic "orders".',
+      'No further change was seen before the capture ended 1 s later. Probably the new ACL was the first on topic "orders".',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
   },
@@ -128,7 +128,7 @@ export const scenes: readonly Scene[] = [
       'problem: Requests were throttled once after quota producer_byte_rate was set | ' +
       'Client "ops" set the quota producer_byte_rate of client-id "shop" to 1024 bytes per second. ' +
       'Then a quota throttled client "shop" for up to 4 s, once. This lasted until client "ops" removed the quota. ' +
-      'The change held for 4 s, and at the end of the capture the quota was not set.',
+      'The change lasted 4 s, and at the end of the capture the quota was not set.',
     also: ['throttled', 'cluster-changed'],
     nearMiss: [ops(quota(2, 'consumer_byte_rate', 1024)), shop(throttledAt(3))],
   },

@@ -59,7 +59,7 @@ export const scenes: readonly Scene[] = [
     script:
       'notice: Quota request_percentage was set for user "bob" | ' +
       'Client "ops" set the quota request_percentage of user "bob" to 5 percent of a thread. ' +
-      'As far as the capture shows, the change still held at its end, less than 1 s later.',
+      'No further change was seen before the capture ended less than 1 s later.',
     also: ['request-refused'],
     nearMiss: [twoQuotas(42)],
   },

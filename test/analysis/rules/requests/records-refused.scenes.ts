@@ -29,7 +29,37 @@ function dated(at: number, records: number, first: number, last: number, errorCo
   return produce(at, { 'orders-0': { records: [bytes], errorCode } });
 }
 
+const HOUR = 3_600_000;
+
+/** A Produce that is refused for a timestamp `age` milliseconds old. The broker allows a day before its clock, and an hour after it. */
+function refusedTimestamp(age: number, brokerTime = NOW + 1000) {
+  const range = `[${brokerTime - 24 * HOUR}, ${brokerTime + HOUR}]`;
+  const errorMessage = `Timestamp ${NOW - age} of message with offset 0 is out of range. The timestamp should be within ${range}`;
+  return shop(produce(1, { 'orders-0': { records: [batch(1)], errorCode: 32, errorMessage } }));
+}
+
 export const scenes: readonly Scene[] = [
+  {
+    code: 'records-refused',
+    about: "the epoch times in the broker's message, for an old record",
+    trigger: [refusedTimestamp(65 * HOUR)],
+    script: /The record's timestamp was 2\.7 d old, and the limit is 1 d\.$/,
+    nearMiss: [shop(write(1))],
+  },
+  {
+    code: 'records-refused',
+    about: "the epoch times in the broker's message, for a record in the future",
+    trigger: [refusedTimestamp(-3 * HOUR)],
+    script: /The record's timestamp was 3 h in the future, and the limit is 1 h\.$/,
+    nearMiss: [shop(write(1))],
+  },
+  {
+    code: 'records-refused',
+    about: "no age of a record if the broker's clock is far from the capture's",
+    trigger: [refusedTimestamp(0, NOW + 48 * HOUR)],
+    script: /should be within \[\d+, \d+\]"\.$/,
+    nearMiss: [shop(write(1))],
+  },
   {
     code: 'records-refused',
     about: 'too few replicas, unlike a leader that moved',
@@ -59,28 +89,28 @@ export const scenes: readonly Scene[] = [
     about: 'acks=0, by closing',
     trigger: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server' })],
     script:
-      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. With acks=0, closing the connection is a broker\'s only way to report an error. Probably the records were refused, and are lost.',
+      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after one of these requests once. With acks=0, closing the connection is a broker\'s only way to report an error. Probably the records were refused, and are lost.',
     nearMiss: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
   },
   {
     code: 'records-refused',
     about: 'acks=0, with a batch that is far larger than the others',
     trigger: [closedAfter(10, 10, 5000)],
-    script: /while 2 other such requests had at most .* Probably the batches were refused for exceeding the topic's max.message.bytes/,
+    script: /while 2 other Produce requests had at most .* Probably the batches were refused for exceeding the topic's max.message.bytes/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {
     code: 'records-refused',
     about: 'acks=0, with a large batch that is within the limit of the topic',
     trigger: [ops(ordersConfig('max.message.bytes', '10000')), closedAfter(10, 10, 5000)],
-    script: /2 other such requests had at most .* Probably the records were refused, and are lost\.$/,
+    script: /2 other Produce requests had at most .* Probably the records were refused, and are lost\.$/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {
     code: 'records-refused',
     about: 'acks=0, with batches of one size',
     trigger: [closedAfter(5000, 5000, 5000)],
-    script: /such a Produce once\. With acks=0, [^.]*\. Probably the records were refused, and are lost\.$/,
+    script: /one of these requests once\. With acks=0, [^.]*\. Probably the records were refused, and are lost\.$/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {

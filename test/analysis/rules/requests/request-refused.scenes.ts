@@ -66,6 +66,13 @@ export const scenes: readonly Scene[] = [
   },
   {
     code: 'request-refused',
+    about: 'a space at the end of a name is pointed out',
+    trigger: [ops(describe(1, 'topic:orders ', [], { errorCode: 17 }))],
+    script: /with INVALID_TOPIC_EXCEPTION\. The topic's name ends with a space\.$/,
+    nearMiss: [ops(describe(1, 'topic:orders', []))],
+  },
+  {
+    code: 'request-refused',
     about: 'a topic that was just created',
     trigger: [ops(createTopic(1)), shop(describe(1.1, 'topic:orders', [], { errorCode: 3 }))],
     script:

@@ -11,7 +11,7 @@ export const scenes: readonly Scene[] = [
     about: 'many clients that lack one ACL are one finding',
     trigger: Array.from({ length: 30 }, (_, index) => app(index, write(1, DENIED))),
     script:
-      'problem: Clients app-* (30 instances) lack an ACL for WRITE on topic "orders" | Produce from clients app-* (30 instances) failed 30 times with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for WRITE on topic "orders".',
+      'problem: Clients app-* (30 instances) lack an ACL for WRITE on topic "orders" | Produce from clients app-* (30 instances) failed 30 times with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" (no login) lacks an ACL for WRITE on topic "orders".',
     nearMiss: [shop(write(1))],
   },
   {
@@ -19,7 +19,7 @@ export const scenes: readonly Scene[] = [
     about: 'a group that only the request names',
     trigger: [shop(coordinator(1, 0, 30))],
     script:
-      'problem: Client "shop" lacks an ACL for DESCRIBE on group "billing" | FindCoordinator from client "shop" failed once with GROUP_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for DESCRIBE on group "billing".',
+      'problem: Client "shop" lacks an ACL for group "billing" | FindCoordinator from client "shop" failed once with GROUP_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" (no login) lacks an ACL for DESCRIBE on group "billing". A consumer needs READ on its group, which includes DESCRIBE.',
     nearMiss: [shop(coordinator(1, 0, 15))],
   },
   {
@@ -27,7 +27,7 @@ export const scenes: readonly Scene[] = [
     about: 'a follower',
     trigger: [shop(followerFetch(DENIED))],
     script:
-      'problem: Client "shop" lacks an ACL for CLUSTER_ACTION on the cluster | Fetch from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for CLUSTER_ACTION on the cluster.',
+      'problem: Client "shop" lacks an ACL for CLUSTER_ACTION on the cluster | Fetch from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" (no login) lacks an ACL for CLUSTER_ACTION on the cluster.',
     nearMiss: [shop(followerFetch(0))],
   },
   {
@@ -35,7 +35,7 @@ export const scenes: readonly Scene[] = [
     about: 'CREATE, for a topic known to be missing',
     trigger: [shop(ordersMetadata(1, { errorCode: 3 }), ordersMetadata(2, { errorCode: DENIED, allowAutoTopicCreation: true }))],
     script:
-      'problem: Client "shop" lacks an ACL for CREATE on topic "orders" | Metadata from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for CREATE on topic "orders".',
+      'problem: Client "shop" lacks an ACL for CREATE on topic "orders" | Metadata from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" (no login) lacks an ACL for CREATE on topic "orders".',
     nearMiss: [shop(ordersMetadata(1, { errorCode: 3 }))],
   },
 ];

@@ -7,7 +7,7 @@ export const scenes: readonly Scene[] = [
     about: 'by a quota from before the capture',
     trigger: [shop(throttledAt(1))],
     script:
-      'notice: Brokers throttled client "shop" for up to 4 s | A quota throttled client "shop" for up to 4 s, once. The throttle time was in responses to Produce.',
+      'notice: Brokers throttled client "shop" for up to 4 s | A quota throttled client "shop" for up to 4 s, once. Brokers reported the throttling in their responses to Produce.',
     nearMiss: [shop(write(1))],
   },
   {
@@ -15,7 +15,7 @@ export const scenes: readonly Scene[] = [
     about: 'many clients are one finding',
     trigger: Array.from({ length: 30 }, (_, index) => app(index, throttledAt(1))),
     script:
-      'notice: Brokers throttled clients app-* (30 instances) for up to 4 s | A quota throttled clients app-* (30 instances) for up to 4 s, 30 times. The throttle time was in responses to Produce.',
+      'notice: Brokers throttled clients app-* (30 instances) for up to 4 s | A quota throttled clients app-* (30 instances) for up to 4 s, 30 times. Brokers reported the throttling in their responses to Produce.',
     nearMiss: [shop(write(1))],
   },
 ];

@@ -9,7 +9,7 @@ export const scenes: readonly Scene[] = [
     about: 'unless the request forbids it',
     trigger: [shop(ordersMetadata(1, { errorCode: 3, allowAutoTopicCreation: true }), ordersMetadata(2))],
     script:
-      'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. The topic existed within seconds. Probably a broker auto-created it (auto.create.topics.enable).',
+      'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. Seconds later, the topic existed. Probably a broker auto-created it (auto.create.topics.enable).',
     nearMiss: [shop(ordersMetadata(1, { errorCode: 3 }), ordersMetadata(2))],
   },
   {
@@ -19,7 +19,7 @@ export const scenes: readonly Scene[] = [
       ops(describe(0, 'broker:1', [{ key: 'auto.create.topics.enable', value: 'false', source: 4 }])),
       shop(ordersMetadata(1, { errorCode: 3, allowAutoTopicCreation: true }), ordersMetadata(2)),
     ],
-    script: /The topic existed within seconds\. For broker 1, auto.create.topics.enable was false \(static broker config\)\.$/,
+    script: /Seconds later, the topic existed\. For broker 1, auto.create.topics.enable was false \(static broker config\)\.$/,
     nearMiss: [shop(ordersMetadata(2))],
   },
 ];

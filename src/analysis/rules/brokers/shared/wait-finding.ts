@@ -1,5 +1,5 @@
 import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { message } from '../../../../contract/message.ts';
+import { message, plain } from '../../../../contract/message.ts';
 import { spanOf } from '../../../../origin/instants.ts';
 import { Server } from '../../../../origin/server.ts';
 import { TIMEOUT_MILLIS } from '../../../../origin/timings.ts';
@@ -31,6 +31,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
     requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
     /** `3 responses to Produce` */
     responses: message`${say.counted(group.length, 'response')} to ${apis}`,
+    were: plain(isOne ? 'was' : 'were'),
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.listed(servers.map((server) => say.listener(cluster, server))),

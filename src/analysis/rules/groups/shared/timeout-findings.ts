@@ -69,9 +69,9 @@ export function describeRemovals(
         : message`the consumer then joined as a new member`,
       errors.length > 0 && successorOf(cluster, member) !== undefined && message`the same process then joined again as a new member`,
       member.end?.origin === member.origin &&
-        message`its last request before that silence got the same error, so the capture lacks the start of this fault`,
+        message`the member's first request in the capture already got this error, so the fault began earlier`,
       pollMillis !== undefined &&
-        message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, which is its max.poll.interval.ms`,
+        message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, and that time matches its max.poll.interval.ms`,
       ...text,
     ],
     probableCause:
@@ -178,10 +178,12 @@ function commonFields(
   const commitErrors = unique(refusedCommits, ({ code }) => code).map(say.error);
   const text: Sentences = [
     refusedCommits.length > 0 && message`${say.counted(countResponses(refusedCommits), 'commit')} failed with ${say.listed(commitErrors)}`,
-    !hasCommits && message`the capture shows no accepted commit of the group`,
+    !hasCommits && message`the capture shows no successful commit by the group`,
     records > 0 &&
       message`${say.counted(records, 'record')} ${records === 1 ? 'was' : 'were'} fetched again, from ${offsetsInPartitions(rereads)}`,
-    hasMovedOn && refusedCommits.length === 0 && message`they may only have been prefetched the first time, and not processed twice`,
+    hasMovedOn &&
+      refusedCommits.length === 0 &&
+      message`that does not prove that they were processed twice, because consumers prefetch records`,
     loop && rebalanced(group, loop.span),
     loop?.settled,
   ];
