@@ -31,21 +31,15 @@ export function parseLines<T = Line>(ndjson: string): T[] {
 /** Files that other tests use too. */
 const elsewhere: Readonly<Record<string, string>> = {
   'incident/orders-retention.pcap': 'captures/incident-orders-retention.pcap.gz',
-  'findings/one-group-for-two-topics.pcap.gz': 'test/data/findings/one-group-for-two-topics.pcap.gz',
-  'findings/restart-waits-for-the-dead.pcap.gz': 'test/data/findings/restart-waits-for-the-dead.pcap.gz',
-  'findings/healthy-at-client.pcap.gz': 'test/data/findings/healthy-at-client.pcap.gz',
-  'findings/share-lock-runs-out.pcap.gz': 'test/data/findings/share-lock-runs-out.pcap.gz',
-  'findings/share-poison-record.pcap.gz': 'test/data/findings/share-poison-record.pcap.gz',
-  'findings/transaction-outlives-its-timeout.pcap.gz': 'test/data/findings/transaction-outlives-its-timeout.pcap.gz',
-  'network/far-at-client.pcap.gz': 'test/data/network/far-at-client.pcap.gz',
-  'network/loss-at-client.pcap.gz': 'test/data/network/loss-at-client.pcap.gz',
-  'network/reader-stopped-headers.pcap.gz': 'test/data/network/reader-stopped-headers.pcap.gz',
   'tls/tls1.2-franz.pcap': 'test/data/tls/tls1.2-franz.pcap',
   'tls/tls1.2-franz.keylog': 'test/data/tls/tls1.2-franz.keylog',
 };
 
+function pathOf(name: string): string {
+  return elsewhere[name] ?? (/^(findings|network)\//.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`);
+}
+
 export function argumentsOf({ args, capture }: CommandLine, output: string): string[] {
-  const pathOf = (name: string) => elsewhere[name] ?? `${RELEASED}/captures/${name}`;
   return args.map((arg) => (arg === '<output>' ? output : arg.replace(/^\{(.*)\}$/, (_, name: string) => pathOf(name || capture))));
 }
 
