@@ -1,6 +1,6 @@
 import { unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { type Message, message, messageText, plain } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
@@ -42,7 +42,7 @@ export function availabilitySection(facts: PageFacts, broker: Broker): Section {
     const outcome =
       open === 0
         ? plain('it was back in all of them afterwards')
-        : message`for ${say.number(open)} of them, no later response showed it back`;
+        : message`it was not seen to return to ${open < periods.length ? message`${say.number(open)} of them` : plain(open === 1 ? 'it' : 'any of them')}`;
     const span = spanOf(periods.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen })));
     events.push({ ...span, weight: 2, text: () => [message`it was out of the ISR of ${partitions}`, outcome] });
   }
@@ -57,25 +57,17 @@ export function listenerSection(facts: PageFacts, broker: Broker): Section {
   const sharing = ({ host, port }: (typeof all)[number]) =>
     all.filter((each) => each.host === host && each.port === port && each.nodeId !== broker.nodeId);
   const reached = broker.servers.filter((server) => facts.connections.some((each) => each.server === server));
-  return table(
-    facts,
-    'Listeners',
-    own,
-    [
-      { heading: 'advertised as', of: ({ host, port }) => message`${name('host', host)}:${port}` },
-      {
-        heading: 'also advertised for',
-        of: (each) =>
-          sharing(each).length === 0 ? null : say.brokers(sharing(each).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server))),
-      },
-    ],
-    {
-      note: say.joined(
-        '; ',
-        own.length === 0 && plain('no advertised address seen'),
-        reached.length > 0 && message`connections went to ${say.listed(reached.map(say.server))}`,
-      ),
-      facts: reached.flatMap((server) => offerSentences(facts, server)),
-    },
+  const addressOf = ({ host, port }: (typeof all)[number]) => message`${name('host', host)}:${port}`;
+  const [advertised, used] = [say.listed(own.map(addressOf), facts.style.maxRows), say.listed(reached.map(say.server))];
+  const isAsAdvertised = own.length > 0 && messageText(advertised) === messageText(used);
+  const note = say.joined(
+    '; ',
+    !isAsAdvertised && (own.length > 0 ? message`advertised as ${advertised}` : plain('no advertised address seen')),
+    reached.length > 0 && message`connections went to ${used}${isAsAdvertised ? ', as advertised' : ''}`,
   );
+  const shared = own.map((each) => {
+    const others = sharing(each).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server));
+    return others.length > 0 && message`the address ${addressOf(each)} is also advertised for ${say.brokers(others)}`;
+  });
+  return table(facts, 'Listeners', [], [], { note, facts: [...shared, ...reached.flatMap((server) => offerSentences(facts, server))] });
 }

@@ -30,7 +30,7 @@ import { type NotedValue, withCaveats } from '../config-notes.ts';
 import { symptomsOf } from './config-symptoms.ts';
 import { type LastValue, lastValuesOf } from './last-values.ts';
 import type { PageFacts } from './page-facts.ts';
-import { type Column, name, table } from './table.ts';
+import { after, type Column, name, table } from './table.ts';
 
 /** The order of a resource's configs on its page, the highest first. */
 const Rank = { explaining: 5, own: 4, inherited: 3, always: 2, static: 1, default: 0 } as const;
@@ -103,7 +103,7 @@ function valueColumns<Item extends Row>(facts: PageFacts, timeOf: (last: LastVal
   return [
     { heading: 'key', of: ({ last }) => plain(visibleText(last.key)) },
     { heading: 'value', of: ({ last }) => valueText(facts, last) },
-    { heading: 'source', of: ({ last }) => say.joined(', ', plain(nonBreaking(sourceOf(last))), timeOf(last)) },
+    { heading: 'source', of: ({ last }) => say.joined(', ', plain(nonBreaking(sourceOf(last))), timeOf(last)), ifSame: after('source:') },
   ];
 }
 
@@ -186,7 +186,7 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
     [
       { heading: 'logger', of: ([head]) => plain(visibleText(head.key)) },
       { heading: 'level', of: ([head]) => (head.isOutdated ? message`${level(head) ?? '?'}, may have changed since` : level(head)) },
-      { heading: 'loggers below it at that level', of: ([, family]) => (hasKey ? null : family.length - 1) },
+      { heading: 'descendants at that level', of: ([, family]) => (hasKey ? null : family.length - 1) },
       {
         heading: 'its parent',
         of: ([head]) => level(parentOf(head)) && message`${plain(visibleText(parentOf(head)?.key ?? ''))} (${level(parentOf(head)) ?? ''})`,

@@ -1,6 +1,6 @@
 import { indexed } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message } from '../../../contract/message.ts';
+import { message, plain } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import type { Client } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
@@ -39,10 +39,15 @@ export function connectionsLeftOpen(facts: PageFacts, connections: readonly Conn
 function connectionColumns<Item>(facts: PageFacts, connectionsOf: (item: Item) => readonly Connection[]): Column<Item>[] {
   const counted = (heading: string, outcome: Outcome): Column<Item> => ({
     heading,
-    of: (item) => connectionsOf(item).filter((each) => outcomeOf(facts, each) === outcome).length || null,
+    of: (item) => connectionsOf(item).filter((each) => outcomeOf(facts, each) === outcome).length,
+    isRare: true,
   });
   return [
-    { heading: 'newly opened', of: (item) => connectionsOf(item).filter((each) => isOpenedIn(facts, each)).length },
+    {
+      heading: 'newly opened',
+      of: (item) => connectionsOf(item).filter((each) => isOpenedIn(facts, each)).length,
+      ifSame: (_, item) => (connectionsOf(item).some((each) => isOpenedIn(facts, each)) ? null : plain('none newly opened')),
+    },
     counted('refused', 'refused'),
     counted('no answer', 'unanswered'),
     counted('closed by client', 'closed-by-client'),

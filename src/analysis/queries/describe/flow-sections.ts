@@ -21,15 +21,26 @@ import { lookup, oncePerCapture, sentByFlow } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, type Quantity, quantityColumn } from './quantity.ts';
 import { beginningText, readingsOf } from './readings.ts';
-import { ABNORMAL, type Column, clientNames, name, namesOnOwnPage, numberRanges, range, size, table, topicName } from './table.ts';
+import {
+  ABNORMAL,
+  after,
+  type Column,
+  clientNames,
+  listOf,
+  name,
+  namesOnOwnPage,
+  numberRanges,
+  range,
+  size,
+  table,
+  topicColumn,
+} from './table.ts';
 
 /** Some flows, and what the page is about. Its tables needn't name that. */
 export interface FlowView {
   readonly flows: readonly Flow[];
   readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
 }
-
-const unlessZero = (value: number | null | undefined) => value || null;
 
 /** More instances than this get one row for their service, except with `--full`. */
 const MAX_INSTANCE_ROWS = 3;
@@ -66,15 +77,21 @@ export function nameColumns({ flows, about }: FlowView): Column<Flow & Pick<Flow
     heading: 'client',
     of: (flow: Flow & Pick<FlowSum, 'service'>) => flow.service ?? nameOf(flow.origin.client),
     isName: true,
+    ifSame: after('client'),
   } as const;
-  const topic: Column<Flow> = { heading: 'topic', of: (flow) => topicName(flow.topic) };
+  const topic = topicColumn((flow: Flow) => flow.topic);
   return { topic: [client], group: [client, topic], client: [topic], clients: [topic, client], services: [topic, client] }[about];
 }
 
-function compression({ codecs }: Flow): Message | null {
-  const text = codecsText(codecs);
-  return text === null ? null : plain(text);
-}
+const compressionColumn: Column<Flow> = {
+  heading: 'compression',
+  of({ codecs }) {
+    const text = codecsText(codecs);
+    return text === null ? null : plain(text);
+  },
+  isExtra: true,
+  ifSame: after('compression'),
+};
 
 /** A sum of the rows of `traffic`. Of a group's reads it is an upper bound, if a client also reads in another group. */
 export function volumeOf(
@@ -111,7 +128,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
         (member === 'acknowledged' && sentBy(flow).some(lacksResponses)),
     );
   const unconfirmed = (recordsOf: (records: UnconfirmedRecords) => number) => (flow: FlowSum) =>
-    unlessZero(sumOf(sentBy(flow), (each) => (each.unconfirmed === null ? 0 : recordsOf(each.unconfirmed))));
+    sumOf(sentBy(flow), (each) => (each.unconfirmed === null ? 0 : recordsOf(each.unconfirmed)));
   // Later requests are queued behind an overdue one.
   const overdue = ({ oldestInFlight, inFlight }: UnconfirmedRecords) =>
     oldestInFlight && isOverdue(cluster, oldestInFlight) ? inFlight : 0;
@@ -126,15 +143,19 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
     rowsOf(facts, flows, view),
     [
       ...nameColumns(view),
-      { heading: 'acks', of: ({ acks }) => (acks === null ? null : message`${acks === -1 ? 'all' : acks}`) },
+      {
+        heading: 'acks',
+        of: ({ acks }) => (acks === null ? null : message`${acks === -1 ? 'all' : acks}`),
+        ifSame: (acks) => message`acks=${acks}`,
+      },
       quantityColumn(facts, 'sent', sum('records')),
       quantityColumn(facts, 'acknowledged', (flow: FlowSum) => (flow.acks === 0 ? null : sum('acknowledged')(flow))),
-      { heading: 'refused, then retried', of: (flow) => unlessZero(flow.recordsInRefusedAttempts - flow.recordsRefused) },
-      { heading: 'refused', of: ({ recordsRefused }) => unlessZero(recordsRefused) },
-      { heading: 'timed out or unanswered', of: unconfirmed((each) => each.timedOut + overdue(each)) },
-      { heading: 'in flight', of: unconfirmed((each) => each.inFlight - overdue(each)) },
-      { heading: 'response not captured', of: unconfirmed(({ notCaptured }) => notCaptured) },
-      { heading: 'aborted', of: ({ recordsAborted }) => unlessZero(recordsAborted) },
+      { heading: 'refused, then retried', of: (flow) => flow.recordsInRefusedAttempts - flow.recordsRefused, isRare: true },
+      { heading: 'refused', of: ({ recordsRefused }) => recordsRefused, isRare: true },
+      { heading: 'timed out or unanswered', of: unconfirmed((each) => each.timedOut + overdue(each)), isRare: true },
+      { heading: 'in flight', of: unconfirmed((each) => each.inFlight - overdue(each)), isRare: true, isExtra: true },
+      { heading: 'response not captured', of: unconfirmed(({ notCaptured }) => notCaptured), isRare: true },
+      { heading: 'aborted', of: ({ recordsAborted }) => recordsAborted ?? 0, isRare: true },
       quantityColumn(facts, 'bytes sent', sum('bytes'), size),
       {
         heading: 'largest batch',
@@ -146,11 +167,11 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
         isNumber: true,
         isExtra: true,
       },
-      view.about === 'topic' && { heading: 'idempotent', of: idempotence, isExtra: true },
-      { heading: 'compression', of: compression, isExtra: true },
+      view.about === 'topic' && { heading: 'idempotent', of: idempotence, isExtra: true, ifSame: after('idempotent:') },
+      compressionColumn,
     ],
     {
-      note: plain('the numbers of records include retries'),
+      note: plain('counts of records, including retries'),
       weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL : 0),
       facts: [
         ...duplicates.map(duplicateSentence),
@@ -185,8 +206,8 @@ export function lossSection(facts: PageFacts, { flows, about }: FlowView): Secti
     'Lost records',
     runs,
     [
-      about !== 'client' && { heading: 'client', of: ([{ origin }]) => nameOf(origin.client) },
-      about !== 'topic' && { heading: 'topic', of: ([{ partition }]) => topicName(partition.topic) },
+      about !== 'client' && { heading: 'client', of: ([{ origin }]) => nameOf(origin.client), ifSame: after('client') },
+      about !== 'topic' && topicColumn(([{ partition }]) => partition.topic),
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}` },
       quantityColumn(facts, 'lost', (run: readonly Loss[]) => count(recordsOf(run), true)),
       { heading: 'within offsets', of: (run) => range(offsetsOf(run), (offset) => message`${offset}`) },
@@ -252,9 +273,10 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
   const isOfGroup = view.about === 'group';
   const volume = (member: 'records' | 'bytes') => (flow: FlowSum) => volumeOf(facts, flow.instances, 'consumer', member, isOfGroup);
   const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
+  const discardedBy = (flow: FlowSum) => sumOf(readings(flow), ({ discarded }) => discarded);
   const parts: Column<FlowSum>[] = [
-    { heading: 'before fetch offset', of: (flow) => unlessZero(sumOf(readings(flow), ({ discarded }) => discarded)) },
-    { heading: 'read again', of: (flow) => unlessZero(shared(flow)?.deliveredAgain ?? rereadsOf(flow)) },
+    { heading: 'discarded', of: discardedBy, isRare: true },
+    { heading: 'read again', of: (flow) => shared(flow)?.deliveredAgain ?? rereadsOf(flow), isRare: true },
     // A broker names aborted transactions only to a consumer with read_committed.
     { heading: 'aborted', of: ({ recordsAborted }) => (hasAborts ? (recordsAborted ?? plain('unknown')) : null) },
   ];
@@ -269,11 +291,11 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
     rows,
     [
       ...nameColumns(view),
-      !isOfGroup && { heading: 'group', of: (flow) => (groupNames(flow).length > 0 ? say.listed(groupNames(flow)) : null) },
+      !isOfGroup && { heading: 'group', of: (flow) => listOf(groupNames(flow)), ifSame: after('group') },
       view.about === 'topic' && {
-        heading: 'began at',
+        heading: 'began reading',
         of: (flow) => beginningText(readings(flow).map(({ began }) => began)),
-        isExpected: true,
+        ifSame: after('all began reading'),
       },
       quantityColumn(facts, 'records', volume('records')),
       ...parts,
@@ -281,12 +303,14 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
       { heading: 'released', of: (flow) => shared(flow)?.released ?? null },
       { heading: 'rejected', of: (flow) => shared(flow)?.rejected ?? null },
       { ...quantityColumn(facts, 'bytes', volume('bytes'), size), isExtra: true },
-      { heading: 'compression', of: compression, isExtra: true },
+      compressionColumn,
     ],
     {
       note: included.length > 0 ? message`"records" includes ${say.listed(included)}` : undefined,
       weightOf: ({ bytes }) => bytes,
       facts: [
+        rows.some(discardedBy) &&
+          plain('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
         inSeveral.length > 0 && message`a Fetch names no group, so the counts of ${say.clients(inSeveral)} are of several groups together`,
         ...flows.map((flow) => partialReaderSentence(facts, flow)),
       ],

@@ -1,4 +1,4 @@
-import { grouped, indexed, unique } from '../../../base/collections.ts';
+import { indexed, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { elapsed } from '../../../origin/instants.ts';
@@ -20,7 +20,7 @@ import type { Member } from '../../model/members.ts';
 import { lookup, usagesAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
-import { clientNames, name, numberRanges, table, topicName } from './table.ts';
+import { after, clientNames, type List, listOf, name, numberRanges, table, topicName } from './table.ts';
 
 const outsideCommitsToGroups = lookup(
   ({ cluster }) => commitsWithoutJoining(cluster),
@@ -37,26 +37,32 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
     facts.hasHappened(first) && hasCommitted(client) && !isMemberOf(cluster, client, group) ? client : [],
   );
   if (members.length + committers.length === 0) return { title, absent: 'members' };
-  // A long subscription may only repeat the topics of the assignment.
-  const isImplied =
-    !facts.isFull && members.length > 1 && members.every((member) => readsAllOfSeveralTopics(facts, facts.topicsOf(member)));
-  const common = isImplied ? null : commonSubscription(facts, members);
-  const note = isImplied ? plain('each subscribes to the topics that it was assigned') : common && message`each subscribes to ${common}`;
+  const isImplied = members.every((member) => readsAllItsTopics(facts, facts.topicsOf(member)));
   return table(
     facts,
     title,
     members,
     [
       groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
-      { heading: 'client', of: nameOf, isName: true },
+      { heading: 'client', of: nameOf, isName: true, ifSame: after('client') },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
-      !note && { heading: 'subscribed to', of: (member) => subscriptionOf(facts, facts.topicsOf(member)), isExpected: true },
-      { heading: 'last assigned', of: (member) => assignmentOf(facts, facts.topicsOf(member)), isExpected: true },
+      {
+        heading: 'subscribed to',
+        of: (member) => subscriptionOf(facts, facts.topicsOf(member)),
+        isExtra: isImplied,
+        ifUnseen: 'their subscriptions',
+        ifSame: after('each subscribed to'),
+      },
+      { heading: 'last assigned', of: (member) => assignmentOf(facts, facts.topicsOf(member)), ifUnseen: 'their assignments' },
       { heading: 'joined', of: (member) => joinedText(facts, member) },
-      { heading: 'at the end', of: (member) => absenceOf(facts, member) ?? plain('member') },
+      {
+        heading: 'at the end',
+        of: (member) => absenceOf(facts, member) ?? plain('member'),
+        ifSame: (_, member) => (absenceOf(facts, member) ? null : plain('all still members at the end')),
+      },
     ],
     {
-      note: members.length === 0 ? plain('none seen') : (note ?? undefined),
+      note: members.length === 0 ? plain('none seen') : undefined,
       weightOf: ({ end, fencedAt }) => (fencedAt ? 2 : Number(end === null)),
       facts: [
         ...memberSentences(facts, members),
@@ -90,9 +96,9 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
     others,
     [
       { heading: 'client', of: ({ clientId }) => (clientId ? name('client', clientId) : plain('(no id)')) },
-      { heading: 'host', of: ({ host }) => say.host(host) },
+      { heading: 'host', of: ({ host }) => say.host(host), ifSame: after('all on') },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
-      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member) },
+      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), ifSame: after('each subscribed to') },
       { heading: 'assigned', of: (member) => assignmentOf(facts, member) },
     ],
     {
@@ -120,39 +126,26 @@ export function memberNames(facts: PageFacts, members: readonly Member[]): (memb
   };
 }
 
-function readsAllOfSeveralTopics(facts: PageFacts, latest: MemberTopics | undefined): boolean {
-  if (latest === undefined || latest.pattern) return false;
+/** Whether a member's assignment names all the topics of its subscription, if that is known. */
+function readsAllItsTopics(facts: PageFacts, latest: MemberTopics | undefined): boolean {
+  if (latest === undefined) return true;
   const assigned = new Set(assignedPartitions(facts.cluster, latest).map(({ topic }) => topic));
-  const topics = subscribedTopics(facts.cluster, latest) ?? [];
-  return topics.length > 1 && topics.length === assigned.size && topics.every((topic) => assigned.has(topic));
+  return !latest.pattern && (subscribedTopics(facts.cluster, latest) ?? []).every((topic) => assigned.has(topic));
 }
 
-/** The subscription of several members, if it has several topics and is the same for all. */
-function commonSubscription(facts: PageFacts, members: readonly Member[]): Message | null {
-  const [same, ...others] = grouped(
-    members.map((member) => facts.topicsOf(member)),
-    (each) => [each?.topics?.toSorted(), each?.pattern],
-  );
-  return same && same.length > 1 && others.length === 0 && (same[0]?.topics?.length ?? 0) > 1 ? subscriptionOf(facts, same[0]) : null;
+function subscriptionOf(facts: PageFacts, latest: MemberTopics | undefined): List | null {
+  const topics = ((latest && subscribedTopics(facts.cluster, latest)) ?? []).toSorted((one, other) => one.serial - other.serial);
+  return listOf([...topics.map(topicName), ...(latest?.pattern ? [message`pattern ${name('text', latest.pattern)}`] : [])]);
 }
 
-/** A page in full leaves out no topic. */
-function listOfTopics({ isFull }: PageFacts, items: readonly Message[]): Message {
-  return isFull ? say.joined(', ', ...items) : say.listed(items);
-}
-
-function subscriptionOf(facts: PageFacts, latest: MemberTopics | undefined): Message | null {
-  const topics = (latest && subscribedTopics(facts.cluster, latest)) ?? [];
-  const names = [...topics.map(topicName), ...(latest?.pattern ? [message`pattern ${name('text', latest.pattern)}`] : [])];
-  return names.length === 0 ? null : listOfTopics(facts, names);
-}
-
-/** `orders [0 to 3]` */
-function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): Message | null {
+/** `orders [0 to 3]`; the topics with the most partitions come first. */
+function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List | Message | null {
   if (latest?.assignment === undefined) return null;
-  const byTopic = indexed(assignedPartitions(facts.cluster, latest), ({ topic }) => topic);
-  const parts = Array.from(byTopic, ([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
-  return parts.length === 0 ? plain('nothing') : listOfTopics(facts, parts);
+  const byTopic = [...indexed(assignedPartitions(facts.cluster, latest), ({ topic }) => topic)];
+  const parts = byTopic
+    .sort(([, one], [, other]) => other.length - one.length)
+    .map(([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
+  return listOf(parts) ?? plain('nothing');
 }
 
 const departures = derived((cluster) => new Map(departuresWithoutLeaving(cluster).map(({ member, at }) => [member, at])));
@@ -215,7 +208,7 @@ export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Se
     facts,
     groups.flatMap((group) => facts.membersOf(group)),
   );
-  const names = (members: readonly Member[]) => (members.length === 0 ? null : say.listed(members.map(nameOf)));
+  const names = (members: readonly Member[]) => listOf(members.map(nameOf));
   const millisOf = ({ first, last }: Rebalance) => elapsed(first, last);
   return table(
     facts,
@@ -241,6 +234,7 @@ export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Se
         heading: 'session timeout',
         of: ({ absent: [member] }) => (member ? say.duration(member.sessionTimeoutMillis) : null),
         isNumber: true,
+        ifSame: after('session timeout'),
       },
     ],
     { weightOf: (rebalance) => millisOf(rebalance) || 0 },

@@ -1,9 +1,9 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { message } from '../../../contract/message.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import type { PartitionLog, Topic } from '../../entities/topics.ts';
+import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Volume, volumeAt } from '../brokers.ts';
@@ -11,7 +11,7 @@ import { configsOf, lastValuesOf } from './last-values.ts';
 import { lookup } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, quantityColumn, quantityText } from './quantity.ts';
-import { ABNORMAL, type Column, name, numberRanges, size, table, topicName, topRowsOf } from './table.ts';
+import { ABNORMAL, after, type Column, type List, name, numberList, size, table, topicName, topRowsOf } from './table.ts';
 
 // What brokers lead, carry and store.
 
@@ -43,15 +43,11 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
     .map((broker) => ({ broker, row: brokers.row(broker), logs: brokers.logs.get(broker) ?? [] }));
   if (rows.length < 2 || rows.every(({ row }) => row.leads === null && row.rack === null && row.isListed !== false)) return { title };
   const logsOf = ({ logs }: (typeof rows)[number]) => logs;
-  // Traffic shows the leaders of more partitions than Metadata has the replicas of, so each count names its total.
-  const partitionColumn = (heading: string, member: 'leads' | 'preferredFor'): Column<(typeof rows)[number]> => ({
-    heading,
-    isNumber: true,
-    of: ({ broker, row }) => {
-      const known = [...(member === 'leads' ? brokers.led : brokers.preferred)].filter(([each]) => each?.clusterId === broker.clusterId);
-      return row[member] === null ? null : message`${say.number(row[member])} of ${say.number(sumOf(known, ([, { length }]) => length))}`;
-    },
-  });
+  // Traffic shows the leaders of more partitions than Metadata has the replicas of.
+  const clusters = new Set(all.map(({ clusterId }) => clusterId));
+  const totalOf = (partitions: typeof brokers.led | typeof brokers.preferred) =>
+    sumOf([...partitions], ([broker, { length }]) => (broker && clusters.has(broker.clusterId) ? length : 0));
+  const [led, preferred] = [totalOf(brokers.led), totalOf(brokers.preferred)];
   const leastFree = (broker: Broker) =>
     (brokers.disks.get(broker) ?? []).flatMap(({ usableBytes }) => usableBytes ?? []).sort((one, other) => one - other)[0];
   return table(
@@ -61,16 +57,16 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
     [
       { heading: 'broker', of: ({ row }) => message`${say.node(Number(row.broker))}${row.isListed === false ? ' (not in Metadata)' : ''}` },
       { heading: 'cluster', of: ({ row }) => (row.clusterId && !own ? name('cluster', row.clusterId) : null) },
-      { heading: 'rack', of: ({ row }) => (row.rack === null ? null : name('text', row.rack)) },
-      partitionColumn('leads', 'leads'),
-      partitionColumn('preferred for', 'preferredFor'),
+      { heading: 'rack', of: ({ row }) => (row.rack === null ? null : name('text', row.rack)), ifSame: after('all in rack') },
+      { heading: 'leader of', of: ({ row }) => row.leads },
+      quantityColumn(facts, 'preferred leader of', ({ row }: (typeof rows)[number]) => count(row.preferredFor, preferred < led)),
       volumeColumn(facts, 'records in', 'recordsProduced', logsOf),
       volumeColumn(facts, 'bytes in', 'bytesProduced', logsOf),
       volumeColumn(facts, 'bytes out', 'bytesConsumed', logsOf),
-      { heading: 'least free disk', of: ({ broker }) => size(leastFree(broker) ?? null), isNumber: true },
+      { heading: 'least free disk', of: ({ broker }) => size(leastFree(broker) ?? null), isNumber: true, isExtra: true },
     ],
     {
-      note: plain('the last leaders and replica lists seen, and all traffic seen'),
+      note: led > 0 ? message`the capture shows the ${say.plural(led, 'leader')} of ${say.counted(led, 'partition')}` : undefined,
       weightOf: ({ broker, row }) =>
         broker === own || row.isListed === false ? ABNORMAL : Math.abs((row.leads ?? 0) - (row.preferredFor ?? 0)),
       facts: own ? [replicaSentence(facts, own), ...preferenceSentences(facts, own, all)] : [],
@@ -85,11 +81,12 @@ function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sente
   if (nodeId === null || listed === 0) return null;
   const held = brokers.held.get(broker) ?? [];
   const offline = held.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
-  const replicas = held.length === 0 ? plain('no replica') : say.counted(held.length, 'replica');
+  const share =
+    held.length === 0 ? 'none of ' : held.length < listed ? message`${say.number(held.length)} of ` : listed > 1 ? 'each of ' : '';
   return say.joined(
     '; ',
-    message`${say.broker(broker)} holds ${replicas} of the ${say.counted(listed, 'listed partition')}`,
-    offline > 0 && message`${say.number(offline)} of them ${offline === 1 ? 'is' : 'are'} offline`,
+    message`${say.broker(broker)} holds a replica of ${share}the ${say.counted(listed, 'partition')} whose replicas were seen`,
+    offline > 0 && message`${say.number(offline)} of its replicas ${offline === 1 ? 'is' : 'are'} offline`,
   );
 }
 
@@ -101,7 +98,11 @@ function preferenceSentences(facts: PageFacts, broker: Broker, all: readonly Bro
   );
   if (given.length + taken.length === 0) return [];
   const inSync = given.filter((partition) => leaders.stateOf(partition)?.isr.includes(Number(broker.nodeId))).length;
-  const syncedShare = inSync === given.length ? plain(inSync === 1 ? 'it' : 'all of them') : message`${say.number(inSync)} of them`;
+  const them = given.length === 1 ? 'that partition' : 'those partitions';
+  const state =
+    inSync === 0 || inSync === given.length
+      ? message`${inSync === 0 ? 'not ' : ''}in sync for ${them}`
+      : message`in sync for only ${say.number(inSync)} of ${them}`;
   const others = say.brokers(given.flatMap((partition) => leaders.leadingBroker(partition) ?? []));
   const withoutBalancing = all.filter(({ nodeId, clusterId }) => {
     const configured = configsOf(facts, BROKER, `${nodeId}`, clusterId);
@@ -111,12 +112,18 @@ function preferenceSentences(facts: PageFacts, broker: Broker, all: readonly Bro
     );
   });
   return [
-    given.length > 0 &&
-      message`${say.broker(broker)} is the preferred leader of ${say.partitions(given)}, led by ${others} instead; ${say.broker(broker)} is in sync for ${syncedShare}`,
+    given.length > 0 && message`${say.broker(broker)} is the preferred leader of ${say.partitions(given)}, led by ${others} instead`,
+    given.length > 0 && message`${say.broker(broker)} is ${state}`,
     taken.length > 0 && message`${say.broker(broker)} leads ${say.partitions(taken)} without being the preferred leader`,
     withoutBalancing.length > 0 &&
       message`the config auto.leader.rebalance.enable is false on ${say.brokers(withoutBalancing)}; if the controller has the same value, only a preferred leader election moves the leaders back`,
   ];
+}
+
+/** In brackets, so that a single partition doesn't read as a count. */
+function ledList(partitions: readonly Partition[]): List | null {
+  const list = numberList(partitions.map(({ index }) => index));
+  return partitions.length === 0 ? null : (most) => message`[${list(most)}]`;
 }
 
 /** The index has these numbers for a cluster of one broker. */
@@ -138,14 +145,14 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
       { heading: 'topic', of: topicName, isName: true },
       {
         heading: 'leads partitions',
-        of: (topic) => (led.has(topic) ? message`[${numberRanges((led.get(topic) ?? []).map(({ index }) => index))}]` : null),
+        of: (topic) => ledList(led.get(topic) ?? []),
       },
       volumeColumn(facts, 'records in', 'recordsProduced', logsOf),
       volumeColumn(facts, 'bytes in', 'bytesProduced', logsOf),
       volumeColumn(facts, 'bytes out', 'bytesConsumed', logsOf),
       volumeColumn(facts, 'to followers', 'bytesReplicated', logsOf),
     ],
-    { note: byTopic.size > 0 ? plain('of the traffic that the capture shows') : undefined, weightOf: bytesOf },
+    { weightOf: bytesOf },
   );
 }
 
@@ -164,7 +171,7 @@ export function diskSection(facts: PageFacts, broker: Broker): Section {
       },
       { heading: 'volume', of: ({ totalBytes }) => size(totalBytes), isNumber: true },
       { heading: 'free', of: ({ usableBytes }) => size(usableBytes), isNumber: true },
-      { heading: 'described at', of: ({ origin }) => facts.when(origin.last) },
+      { heading: 'described at', of: ({ origin }) => facts.when(origin.last), isExtra: true, ifSame: after('described at') },
     ],
     { weightOf: ({ errorCode }) => (errorCode === 0 ? 0 : ABNORMAL) },
   );

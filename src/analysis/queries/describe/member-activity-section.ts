@@ -12,7 +12,7 @@ import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { absenceOf, joinedText, memberNames } from './group-sections.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityText } from './quantity.ts';
-import { ABNORMAL, table } from './table.ts';
+import { ABNORMAL, after, table } from './table.ts';
 
 /** Heartbeats should be at most a third of the session timeout apart (`ConsumerConfig`), so half of it is no jitter. */
 const NOTABLE_SHARE_OF_SESSION = 0.5;
@@ -34,7 +34,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
     'Last requests of the members',
     rows,
     [
-      { heading: 'client', of: ({ member }) => nameOf(member) },
+      { heading: 'client', of: ({ member }) => nameOf(member), ifSame: after('client') },
       hosts.length > 1 && { heading: 'host', of: ({ member }) => say.host(member.latest.client.host), isExtra: true },
       hasRejoins && { heading: 'joined', of: ({ member }) => joinedText(facts, member) },
       { heading: 'heartbeat', of: ({ heartbeat }) => (heartbeat ? facts.when(heartbeat) : NONE) },
@@ -44,7 +44,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
         heading: 'commit',
         of: ({ commit }) => (commit ? message`${facts.when(commit.at)}${commit.isRefused ? ' (refused)' : ''}` : NONE),
       },
-      { heading: 'longest time between heartbeats', of: ({ silence }) => silence },
+      { heading: 'longest heartbeat gap', of: ({ silence }) => silence },
     ],
     {
       weightOf: ({ member, fetch, commit, silence }) =>

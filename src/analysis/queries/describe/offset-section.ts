@@ -15,8 +15,8 @@ import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset
 import type { PageFacts } from './page-facts.ts';
 import { firstValueOf, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
 import { quantityText } from './quantity.ts';
-import { beginningText, earliest, lastRecordOf, type Reading, readingsOf } from './readings.ts';
-import { ABNORMAL, type ClientName, clientNames, name, numberRanges, offset, table, topicName } from './table.ts';
+import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } from './readings.ts';
+import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from './table.ts';
 import { hasTransactions, partitionsOf } from './topic-sections.ts';
 
 /** What one group, or the readers without a group, did in one partition. */
@@ -60,24 +60,34 @@ export function offsetSection(
   const committed = all.flatMap(({ position }) => (position && isCommitted(position) ? position : []));
   const markers = sumOf(rows, (row) => row.markers * row.indexes.length);
   const lag = sumOf(rows, (row) => (row.lag?.value ?? 0) * row.indexes.length);
+  const hasJumped = all.some(({ readings }) => readings.some(({ began }) => began?.reason === 'log start' || began?.reason === 'log end'));
+  const isBeforeLogStart = committed.some(
+    (each) => (each.committed.value ?? Number.NaN) < (facts.logOf(each.partition)?.logStartOffset ?? 0),
+  );
   return table(
     facts,
     'Offsets',
     rows,
     [
       unique(all, ({ group }) => group).length > 1 && { heading: 'group', of: ({ group }) => group && name('group', group.id) },
-      { heading: 'topic', of: ({ topic }) => topicName(topic) },
-      { heading: 'partition', of: ({ indexes }) => numberRanges(indexes) },
-      { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, isExtra: true },
-      { heading: 'began at', of: ({ began }) => began, isExpected: true },
-      { heading: 'last offset read', of: ({ lastRecord }) => offset(lastRecord), isNumber: true },
-      { heading: isShared ? 'start offset' : 'committed', of: ({ committed }) => committed, isNumber: true, isExpected: true },
-      { heading: 'log end', of: ({ end }) => quantityText(facts, end, offset), isNumber: true, isExpected: true },
+      topicColumn(({ topic }) => topic),
+      { heading: 'partition', of: ({ indexes }) => numberList(indexes) },
+      {
+        heading: isShared ? 'start offset' : 'committed',
+        of: ({ committed }) => committed,
+        isNumber: true,
+        ifUnseen: isShared ? 'the start offset' : 'commits',
+      },
+      { heading: 'log end', of: ({ end }) => quantityText(facts, end, offset), isNumber: true, ifUnseen: 'the log end' },
       ...lagColumns<(typeof rows)[number]>(facts),
       {
         heading: 'assigned to',
-        of: ({ group, owners }) => owners && (owners.length > 0 ? say.listed(owners.map(nameOf)) : nobodyIn(group)),
+        of: ({ group, owners }) => owners && (listOf(owners.map(nameOf)) ?? nobodyIn(group)),
+        ifSame: after('assigned to'),
       },
+      { heading: 'read from', of: ({ began }) => began, isNumber: true, isExtra: !hasJumped },
+      { heading: 'read to', of: ({ lastRecord }) => offset(lastRecord), isNumber: true, isExtra: true },
+      { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, isExtra: !isBeforeLogStart, ifSame: after('log start') },
     ],
     {
       note: say.joined(
@@ -86,8 +96,6 @@ export function offsetSection(
         clients !== null &&
           groups.some((group) => facts.membersOf(group).length > 1) &&
           plain('commits and lag are those of the whole group'),
-        rows.some(({ lag, seconds }) => seconds?.bound && !lag?.asOf) &&
-          plain('"≥" before a time: the record may be older than the capture'),
         unique(all, ({ partition }) => partition.topic).some(hasTransactions) && plain('offsets also count transaction markers'),
         isShared && rows.some(({ lag }) => lag) && plain("the lag is the broker's report, and leaves out the records that are done"),
       ),
@@ -195,7 +203,7 @@ function valuesOf(facts: PageFacts, { group, partition, readings, position, owne
     group,
     topic: partition.topic,
     start: facts.logOf(partition)?.logStartOffset ?? null,
-    began: beginningText([earliest(readings)]),
+    began: firstOffsetText(earliest(readings)),
     lastRecord: lastRecordOf(readings),
     committed: position ? committedText(facts, position) : null,
     end: logEndOf(facts, partition, position && isCommitted(position) ? position.committed : undefined),

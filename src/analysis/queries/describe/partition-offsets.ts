@@ -70,18 +70,16 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
   };
 }
 
+/** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
+function waitText(facts: PageFacts, { lag, seconds }: Lag): Message | null {
+  const text = quantityText(facts, seconds, (value) => say.duration(value * 1000));
+  return text && seconds?.bound && !lag?.asOf ? message`unknown (${text})` : text;
+}
+
 export function lagColumns<Item extends Lag>(facts: PageFacts): Column<Item>[] {
   return [
-    { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), isExpected: true },
-    {
-      ...quantityColumn(
-        facts,
-        'lag in time',
-        ({ seconds }: Item) => seconds,
-        (seconds) => say.duration(seconds * 1000),
-      ),
-      isExtra: true,
-    },
+    { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },
+    { heading: 'lag in time', of: (item) => waitText(facts, item), isNumber: true, isExtra: true },
     { heading: 'written since', of: ({ writtenSince }) => (writtenSince > 0 ? writtenSince : null) },
   ];
 }

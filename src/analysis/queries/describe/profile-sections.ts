@@ -13,7 +13,7 @@ import type { Service } from '../../findings/services.ts';
 import { resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { flowsAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
-import { name, namesOnOwnPage, table, topicName } from './table.ts';
+import { listOf, name, namesOnOwnPage, table, topicName } from './table.ts';
 
 /** The heading of the page has the mechanism, and its tables have the group. */
 const isShownElsewhere = (key: string) => key === 'group.id' || key === 'sasl.mechanism';
@@ -43,7 +43,7 @@ export function serviceSection(facts: PageFacts, services: readonly Service<Clie
   };
   const groupsOf = (service: Service<Client>) => {
     const groups = flowsOf(service).flatMap((flow) => facts.groupsOf(flow));
-    return groups.length > 0 ? say.listed(groups.map(({ id }) => name('group', id))) : null;
+    return listOf(groups.map(({ id }) => name('group', id)));
   };
   return table(
     facts,
@@ -142,7 +142,7 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
   const hidden = byKey.length - shown.length;
   const nameOf = namesOnOwnPage(profiles.map(({ client }) => client));
   const clientsOf = (same: NonEmpty<Setting>) =>
-    same.length === profiles.length ? plain('all') : say.listed(same.map(({ client }) => nameOf(client)));
+    same.length === profiles.length ? plain('all') : listOf(same.map(({ client }) => nameOf(client)));
   return table(
     facts,
     'Settings',

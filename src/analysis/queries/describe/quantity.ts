@@ -23,7 +23,7 @@ export function count(value: number | null, isIncomplete: boolean): Quantity | n
   return { value, bound: isIncomplete ? 'lower' : undefined };
 }
 
-/** `15`, `≥ 15`, `0 in 1 of 2 partitions`, `100 at 12:03:10` */
+/** `15`, `≥ 15`, `0 (1 of 2 partitions seen)`, `100 at 12:03:10` */
 export function quantityText(
   { style }: Clock,
   quantity: Quantity | null,
@@ -36,11 +36,11 @@ export function quantityText(
     ' ',
     bound && plain(bound === 'lower' ? '≥' : '≤'),
     text,
-    partitions?.all === null && message`in ${say.counted(partitions.known, 'partition')}`,
+    !!asOf && plain(`at ${style.clock(asOf)}`),
+    partitions?.all === null && message`(${say.counted(partitions.known, 'partition')} seen)`,
     !!partitions?.all &&
       partitions.known < partitions.all &&
-      message`in ${say.number(partitions.known)} of ${say.counted(partitions.all, 'partition')}`,
-    !!asOf && plain(`at ${style.clock(asOf)}`),
+      message`(${say.number(partitions.known)} of ${say.counted(partitions.all, 'partition')} seen)`,
   );
 }
 

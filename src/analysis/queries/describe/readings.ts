@@ -4,6 +4,7 @@ import { compareTimes, isAfter } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
+import * as say from '../../findings/say.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
 import { oncePerCapture } from './lookups.ts';
 import type { PageFacts, SeenOffsets } from './page-facts.ts';
@@ -11,12 +12,14 @@ import { range } from './table.ts';
 
 /** If several of the offsets that a client was told equal its first fetch offset, the first of these explains it. */
 const OFFSET_KINDS: readonly OffsetKind[] = ['committed', 'log start', 'log end', 'by time'];
+/** As in `auto.offset.reset` and ListOffsets. The log may have another start and end by now. */
+const KIND_WORDS = { committed: 'committed', 'log start': 'earliest', 'log end': 'latest', 'by time': 'time-based' } as const;
 
 /** What one client read of one partition in the time window. */
 export interface Reading {
   readonly partition: Partition;
   /** The first offset that it fetched or acquired, and what explains that offset. */
-  readonly began: { readonly offset: number; readonly origin: Origin; readonly reason: string | null } | null;
+  readonly began: { readonly offset: number; readonly origin: Origin; readonly reason: OffsetKind | 'already reading' | null } | null;
   readonly lastRecord: number | null;
   readonly discarded: number;
 }
@@ -63,13 +66,24 @@ export function lastRecordOf(all: readonly Pick<Reading, 'lastRecord'>[]): numbe
   return all.some(({ lastRecord }) => lastRecord !== null) ? maxOf(all, ({ lastRecord }) => lastRecord ?? 0) : null;
 }
 
-/** `0 (log start then)`, `12 to 90 by partition (committed)` */
+function kindOf(began: Reading['began']): string | null {
+  return !began?.reason || began.reason === 'already reading' ? null : KIND_WORDS[began.reason];
+}
+
+/** `32`, `0 (earliest)` */
+export function firstOffsetText(began: Reading['began']): Message | null {
+  const kind = kindOf(began);
+  return began && message`${began.offset}${kind === null ? '' : plain(` (${kind})`)}`;
+}
+
+/** `before the capture`, `at offset 100`, `at the committed offsets (12 to 90)` */
 export function beginningText(beginnings: readonly Reading['began'][]): Message | null {
   const all = beginnings.filter((began) => began !== null);
-  if (all.length === 0) return null;
-  const offsets = unique(all, ({ offset }) => offset);
-  const reasons = unique(all, ({ reason }) => reason).filter((reason) => reason !== null);
-  const why =
-    reasons.length > 0 ? plain(` (${reasons.map((reason) => (reason.startsWith('log') ? `${reason} then` : reason)).join(', ')})`) : [];
-  return message`${range(offsets, (value) => message`${value}`)}${offsets.length > 1 ? ' by partition' : ''}${why}`;
+  const started = all.filter(({ reason }) => reason !== 'already reading');
+  if (started.length === 0) return all.length > 0 ? plain('before the capture') : null;
+  const offsets = unique(started, ({ offset }) => offset);
+  const [noun, values] = [say.plural(offsets.length, 'offset'), range(offsets, (value) => message`${value}`)];
+  const kinds = unique(started, kindOf).filter((kind) => kind !== null);
+  const where = kinds.length > 0 ? message`the ${plain(kinds.join(' or '))} ${noun} (${values})` : message`${noun} ${values}`;
+  return message`${started.length < all.length ? 'partly ' : ''}at ${where}`;
 }

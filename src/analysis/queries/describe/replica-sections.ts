@@ -14,12 +14,9 @@ import { configsOf, type LastValue, lastValuesOf } from './last-values.ts';
 import { lookup } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
-import { ABNORMAL, type Column, millis, name, nodeIds, numberRanges, offset, table } from './table.ts';
+import { ABNORMAL, after, type Column, millis, name, nodeIds, numberList, offset, table } from './table.ts';
 
-const DELAY_NOTE = plain(
-  `"delay" is the median time from a Produce to the follower's Fetch that confirms it, counted from its first Fetch at each leader; ` +
-    'acks=all waits for every follower that is in sync',
-);
+const DELAY_NOTE = plain('"delay" is the median time until the follower confirms a write; acks=all waits for the ISR');
 
 /** The columns for a row of replicas that have one follower and one leader. */
 function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs']): Column<NonEmpty<Replica>>[] {
@@ -35,7 +32,13 @@ function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) 
     quantityColumn(facts, 'lag', lagOf),
     { heading: 'delay', of: (replicas) => millis(delay(replicas)?.p50), isNumber: true },
     { heading: 'slowest', of: (replicas) => millis(delay(replicas)?.max), isNumber: true },
-    { heading: 'TCP round trip', of: (replicas) => millis(roundTripOf(replicas)), isNumber: true },
+    {
+      heading: 'TCP round trip',
+      of: (replicas) => millis(roundTripOf(replicas)),
+      isNumber: true,
+      isExtra: true,
+      ifSame: after('TCP round trip'),
+    },
   ];
 }
 
@@ -74,8 +77,8 @@ export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
     rows,
     [
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}`, isName: true },
-      { heading: 'broker', of: ([{ row }]) => say.node(row.broker) },
-      { heading: 'in sync', of: ([{ row }]) => stateOf(row) },
+      { heading: 'broker', of: ([{ row }]) => say.node(row.broker), ifSame: after('on broker') },
+      { heading: 'in sync', of: ([{ row }]) => stateOf(row), ifSame: (_, [{ row }]) => (row.isInSync ? plain('all in sync') : null) },
       { heading: 'fetch offset', of: ([{ row }]) => offset(row.fetchOffset), isNumber: true },
       ...progressColumns(facts, ([{ row }]) => row.delayMs),
     ],
@@ -102,7 +105,7 @@ export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section
       { heading: 'leader', of: ([{ leader }]) => leader && say.broker(leader) },
       { heading: 'follower', of: ([{ row }]) => message`broker ${say.node(row.broker)}` },
       { heading: 'partitions', of: ({ length }) => length },
-      { heading: 'out of sync', of: (same) => outOfSync(same) || null },
+      { heading: 'out of sync', of: outOfSync, isRare: true },
       ...progressColumns(facts, (same) => delayOf(same.flatMap(({ delays }) => delays))),
     ],
     optionsFor(rows),
@@ -117,7 +120,7 @@ export function leaderChangeSection(facts: PageFacts, topic: Topic): Section {
     grouped(moves, ({ first, from, to }) => [facts.when(first), from.leader, to.leader, to.leaderEpoch]),
     [
       { heading: 'first seen', of: ([{ first }]) => facts.when(first) },
-      { heading: 'partition', of: (same) => numberRanges(same.map(({ partition }) => partition.index)) },
+      { heading: 'partition', of: (same) => numberList(same.map(({ partition }) => partition.index)) },
       { heading: 'from', of: ([{ oldLeader }]) => say.broker(oldLeader) },
       { heading: 'to', of: ([{ newLeader }]) => (newLeader ? say.broker(newLeader) : plain('no leader')) },
       { heading: 'leader epoch', of: ([{ to }]) => offset(to.leaderEpoch), isNumber: true },
@@ -137,9 +140,19 @@ export function reassignmentSection(facts: PageFacts, topic: Topic): Section {
       { heading: 'partition', of: ({ partition }) => message`${partition}`, isName: true },
       { heading: 'to replicas', of: ({ target }) => nodeIds(target) },
       { heading: 'adding', of: ({ adding }) => nodeIds(adding) },
-      { heading: 'running at', of: ({ origin }) => facts.when(origin.last) },
-      { heading: 'leader throttle', of: ({ partition }) => throttleOf('leader', partition, leaderOf(partition)), isExpected: true },
-      { heading: 'follower throttle', of: ({ partition, adding }) => throttleOf('follower', partition, adding ?? []), isExpected: true },
+      { heading: 'running at', of: ({ origin }) => facts.when(origin.last), ifSame: after('running at') },
+      {
+        heading: 'leader throttle',
+        of: ({ partition }) => throttleOf('leader', partition, leaderOf(partition)),
+        ifUnseen: 'a leader throttle',
+        ifSame: after('leader throttle'),
+      },
+      {
+        heading: 'follower throttle',
+        of: ({ partition, adding }) => throttleOf('follower', partition, adding ?? []),
+        ifUnseen: 'a follower throttle',
+        ifSame: after('follower throttle'),
+      },
     ],
     { note: running.length > 0 ? plain('not seen to end') : undefined },
   );

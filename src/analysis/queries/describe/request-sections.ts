@@ -18,7 +18,7 @@ import { missingResponses } from '../../model/requests.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
 import { connectionsLeftOpen } from './connection-section.ts';
 import type { PageFacts } from './page-facts.ts';
-import { ABNORMAL, type Column, millis, name, size, table, topicName, topRowsOf } from './table.ts';
+import { ABNORMAL, after, type Column, type List, listOf, millis, name, size, table, topicName, topRowsOf } from './table.ts';
 
 /** Every client sends these when it connects, so their interval says nothing. */
 const setupApis = apiKeysOf(
@@ -53,17 +53,20 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
     [
       { heading: 'API', of: ({ apiKey, versions }) => message`${say.api(apiKey)} v${plain(versions.join())}` },
       { heading: 'count', of: ({ requests }) => requests },
-      isOfClient && { heading: 'interval', of: ({ interval }) => millis(interval), isNumber: true },
-      { heading: 'latency', of: ({ latency }) => millis(latency?.p50), isNumber: true },
+      isOfClient && { heading: 'p50 interval', of: ({ interval }) => millis(interval), isNumber: true },
+      { heading: 'p50 latency', of: ({ latency }) => millis(latency?.p50), isNumber: true },
       { heading: 'slowest', of: ({ latency }) => millis(latency?.max), isNumber: true },
-      { heading: 'no response', of: ({ unanswered }) => unanswered || null },
-      { heading: 'in flight', of: ({ inFlight }) => inFlight || null },
-      { heading: 'not captured', of: ({ notCaptured }) => notCaptured || null },
+      { heading: 'no response', of: ({ unanswered }) => unanswered, isRare: true },
+      { heading: 'in flight', of: ({ inFlight }) => inFlight, isRare: true, isExtra: true },
+      { heading: 'not captured', of: ({ notCaptured }) => notCaptured, isRare: true },
       { heading: 'sent', of: ({ requestBytes }) => size(requestBytes), isNumber: true, isExtra: true },
       { heading: 'received', of: ({ responseBytes }) => size(responseBytes), isNumber: true, isExtra: true },
     ],
     {
-      note: message`times are p50, except "slowest"${isOfClient && usages.length > byApi.length ? '; "interval" is per broker' : ''}`,
+      note:
+        isOfClient && usages.length > byApi.length && byApi.some(({ interval }) => interval)
+          ? plain('intervals are per broker')
+          : undefined,
       weightOf: ({ requests, unanswered }) => requests + (unanswered > 0 ? ABNORMAL : 0),
       facts: isOfClient ? behaviourSentences(facts, usages) : [],
     },
@@ -127,15 +130,20 @@ export function clientSection(
     rows.sort((one, other) => other.requests - one.requests),
     [
       { heading: 'client', of: ({ cell }) => cell(), isName: true },
-      { heading: 'host', of: ({ clients }) => hostsCell(clients), isName: true },
+      {
+        heading: 'host',
+        of: ({ clients }) => hostsCell(clients),
+        isName: true,
+        ifSame: (host, { clients }) => (clients.length === 1 ? message`all on ${host}` : null),
+      },
       ...volumeColumns(({ own }: (typeof rows)[number]) => own),
       connections !== null && { heading: 'connections', of: ({ opened }) => opened.length },
-      connections !== null && { heading: 'still open', of: ({ opened }) => connectionsLeftOpen(facts, opened).length, isExtra: true },
       {
         heading: 'main work',
         of: ({ clients, own }) => mainWork(largestFlow(clients.flatMap((client) => flows.get(client) ?? [])), own),
-        ...(connections && { isExtra: true }),
+        isExtra: connections !== null,
       },
+      connections !== null && { heading: 'still open', of: ({ opened }) => connectionsLeftOpen(facts, opened).length, isExtra: true },
     ],
     { weightOf: ({ requests, opened }) => requests + opened.length },
   );
@@ -179,7 +187,7 @@ function largestFlow(flows: readonly Flow[]): Flow | undefined {
 }
 
 /** An API that outweighs a client's records, or else its largest flow, or else the APIs that it used most often. */
-function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): Message | null {
+function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): List | Message | null {
   const main = outweighingApi(usages);
   if (main !== undefined) return say.api(main);
   if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
@@ -190,7 +198,7 @@ function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): Messa
   const candidates = [work.filter((apiKey) => !clusterLookups.has(apiKey)), work, all].find(({ length }) => length > 0);
   if (candidates === undefined) return null;
   const most = maxOf(candidates, countOf);
-  return say.listed(candidates.filter((apiKey) => countOf(apiKey) === most).map(say.api));
+  return listOf(candidates.filter((apiKey) => countOf(apiKey) === most).map(say.api));
 }
 
 /** The client that sent the most requests; none if there are none. */
@@ -216,7 +224,7 @@ export function destinationSection(facts: PageFacts, usages: readonly ApiUsage[]
     isShown ? rows.sort((one, other) => Number(one.broker.nodeId) - Number(other.broker.nodeId)) : [],
     [
       { heading: 'server', of: ({ broker }) => say.broker(broker) },
-      { heading: 'rack', of: ({ rack }) => (rack === null ? null : name('text', rack)) },
+      { heading: 'rack', of: ({ rack }) => (rack === null ? null : name('text', rack)), ifSame: after('all in rack') },
       ...volumeColumns(({ own }: (typeof rows)[number]) => own),
     ],
     { weightOf: ({ own }) => sumOf(own, ({ requestBytes, responseBytes }) => requestBytes + responseBytes) },

@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import { bytesText, millisText } from '../../../base/text/quantities.ts';
 import type { Section, SectionRow } from '../../../contract/description.ts';
@@ -10,23 +10,37 @@ import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { PageStyle } from './page-facts.ts';
 
-/** A column, and how to get its cell from an item. A number is a count; null is what the capture doesn't show, or what doesn't apply. */
+/** A list that can be shortened: its text with about `most` items, and the number of the others. */
+export type List = (most: number) => Message;
+
+/** A number is a count. Null is what the capture doesn't show, or what doesn't apply; it never stands for 0. */
+type Cell = Message | List | number | null;
+
+/** A column, and how to get its cell from an item. A column without any value is left out. */
 export interface Column<Item> {
   readonly heading: string;
-  of(item: Item): Message | number | null;
+  of(item: Item): Cell;
   /** The cells are quantities. Counts are right-aligned without this. */
   readonly isNumber?: true;
-  readonly isExtra?: true;
+  readonly isExtra?: boolean;
   /** The cell names the item. In a table that is too long, items that differ only in such cells share a row. */
   readonly isName?: true;
-  /** A column without any value is left out. If it is expected, the section names it. */
-  readonly isExpected?: true;
+  /** It counts something rare, and is left out if every count is 0. */
+  readonly isRare?: true;
+  /** What the section says that the capture doesn't show, if the column has no value. */
+  readonly ifUnseen?: string;
+  /** If several rows all have the same cell, these words stand beside the title instead of the column. With null, the column stays. */
+  ifSame?(cell: Message, item: Item): Message | null;
 }
 
 /** The weight of a row that shows something wrong. It is above any count of records or bytes. */
 export const ABNORMAL = 1e12;
 
 const TOP_ROWS = 8;
+/** Lists are shortened so that a row fits a terminal of this width. Each column has a gap before it. */
+const [PAGE_WIDTH, GAP] = [100, 2];
+const MIN_LIST_WIDTH = 24;
+const MAX_SHORTENED_ITEMS = 16;
 
 interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
   readonly facts?: Sentences;
@@ -46,29 +60,30 @@ export function table<Item>(
   const wanted = given.filter((column) => column !== false);
   const isFolded = items.length > maxRows && wanted.some(({ isName }) => isName);
   const rows = isFolded
-    ? grouped(items, (item) => wanted.map((column) => column.isName || column.of(item)))
+    ? grouped(items, (item) => wanted.map((column) => column.isName || whole(column.of(item))))
     : items.map((item): NonEmpty<Item> => [item]);
   const shown = mostImportant(rows, (equal) => maxOf(equal, weightOf), maxRows);
-  const all = wanted.map((column, at) => ({ ...column, cells: shown.map((equal) => cellOf(column, equal, at === 0)) }));
-  const columns = all.filter(({ cells }) => cells.some((cell) => cell !== null));
-  const unseen = all.filter((column) => column.isExpected && items.length > 0 && !columns.includes(column)).map(({ heading }) => heading);
+  const all = wanted.map((column) => ({ ...column, cells: shown.map((equal) => cellOf(column, equal)) }));
+  const filled = all.filter(({ cells, isRare }) => cells.some((cell) => cell !== null && !(isRare && cell === 0)));
+  const common = filled.map((column) => (rows.length > 1 ? commonWords(column, items) : null));
+  const inTitle = common.includes(null) ? common : [];
+  const columns = filled.filter((_, at) => !inTitle[at]);
+  const [first] = columns;
+  if (first) first.cells = first.cells.map((cell, index) => withCount(cell, shown[index]?.length ?? 1));
+  const texts = cellTexts(columns, Number.isFinite(maxRows) ? PAGE_WIDTH : Number.POSITIVE_INFINITY);
+  const unseen = all.flatMap((column) => (items.length > 0 && !filled.includes(column) && column.ifUnseen) || []);
   const stated = sentences(facts);
-  const notes = say.joined(
-    '; ',
-    !!note?.length && note,
-    unseen.length > 0 &&
-      message`the capture has no values for ${plain(unseen.length === 1 ? 'the column' : 'the columns')} ${say.listed(unseen.map((heading) => plain(`"${heading}"`)))}`,
-  );
+  const notes = [say.joined(', ', ...inTitle), note ?? [], unseenText(unseen)].filter(({ length }) => length > 0);
   return {
     title,
-    note: notes.length > 0 ? notes : undefined,
+    note: notes.length > 0 ? say.joined('; ', ...notes) : undefined,
     columns: columns.map(({ heading, isNumber, isExtra = false, cells }) => ({
       heading,
       isNumber: isNumber ?? cells.some((cell) => typeof cell === 'number'),
       isExtra,
     })),
     rows: shown.map(([item], index) => ({
-      cells: columns.map(({ cells }) => cellText(cells[index] ?? null)),
+      cells: texts.map((cells) => cells[index] ?? []),
       tone: toneOf?.(item),
       isAbnormal: weightOf(item) >= ABNORMAL || toneOf?.(item) === 'bad',
     })),
@@ -94,15 +109,99 @@ function mostImportant<Row>(rows: readonly Row[], weightOf: (row: Row) => number
     .map(({ row }) => row);
 }
 
-/** The cell of items that share a row. Its first cell says that the numbers are not sums. */
-function cellOf<Item>(column: Column<Item>, items: NonEmpty<Item>, isFirst: boolean): Message | number | null {
-  if (items.length === 1) return column.of(items[0]);
-  const cell = column.isName ? say.listed(items.map((item) => cellText(column.of(item)))) : column.of(items[0]);
-  return isFirst ? message`${cellText(cell)} (each of ${say.number(items.length)})` : cell;
+/** The cell of items that share a row. */
+function cellOf<Item>(column: Column<Item>, items: NonEmpty<Item>): Cell {
+  return column.isName && items.length > 1 ? listOf(items.map((item) => cellText(column.of(item)))) : column.of(items[0]);
 }
 
-function cellText(cell: Message | number | null): Message {
+/** The first cell of a row that stands for several items says that its numbers are not sums. */
+function withCount(cell: Cell, items: number): Cell {
+  return items === 1 ? cell : (most) => message`${cellText(cell, most)} (each of ${say.number(items)})`;
+}
+
+/** The words for the title if all items have the same cell, including those whose rows are left out. */
+function commonWords<Item>({ of, ifSame }: Column<Item>, items: readonly Item[]): Message | null {
+  const [first] = items;
+  if (ifSame === undefined || first === undefined || of(first) === null) return null;
+  const textOf = (item: Item) => messageText(cellText(of(item)));
+  const text = textOf(first);
+  return items.every((item) => textOf(item) === text) ? ifSame(shortened(of(first), PAGE_WIDTH - MIN_LIST_WIDTH), first) : null;
+}
+
+function unseenText(nouns: readonly string[]): Message {
+  const listed = [nouns.slice(0, -1).join(', '), nouns.at(-1)].filter(Boolean).join(' or ');
+  return listed === '' ? [] : plain(`the capture doesn't show ${listed}`);
+}
+
+/** The cells of each column. The columns with lists share the width that the others leave; extra columns claim none of it. */
+function cellTexts(
+  columns: readonly (Pick<Column<never>, 'heading' | 'isExtra'> & { cells: readonly Cell[] })[],
+  width: number,
+): Message[][] {
+  const all = columns.map(({ heading, isExtra, cells }) => ({
+    heading,
+    isExtra,
+    cells,
+    texts: cells.map((cell) => cellText(cell)),
+    isList: cells.some((cell) => typeof cell === 'function'),
+  }));
+  if (!all.some(({ isList }) => isList)) return all.map(({ texts }) => texts);
+  const widthOf = ({ heading, isExtra, texts }: (typeof all)[number]) =>
+    isExtra ? 0 : GAP + Math.max(heading.length, maxOf(texts, lengthOf));
+  const lists = all.filter(({ isList }) => isList).sort((one, other) => widthOf(one) - widthOf(other));
+  let room = width - sumOf(all, (column) => (column.isList ? 0 : widthOf(column)));
+  lists.forEach((column, at) => {
+    const share = Math.max(MIN_LIST_WIDTH, room / (lists.length - at) - GAP);
+    column.texts = column.cells.map((cell) => shortened(cell, share));
+    room -= widthOf(column);
+  });
+  return all.map(({ texts }) => texts);
+}
+
+/** As many items of a list as fit, but at least one. */
+function shortened(cell: Cell, width: number): Message {
+  let text = cellText(cell);
+  if (typeof cell === 'function') for (let most = MAX_SHORTENED_ITEMS; most > 0 && lengthOf(text) > width; most--) text = cell(most);
+  return text;
+}
+
+function lengthOf(text: Message): number {
+  return messageText(text).length;
+}
+
+function whole(cell: Cell): Exclude<Cell, List> {
+  return typeof cell === 'function' ? cell(Number.POSITIVE_INFINITY) : cell;
+}
+
+function cellText(cell: Cell, most = Number.POSITIVE_INFINITY): Message {
+  if (typeof cell === 'function') return cell(most);
   return typeof cell === 'number' ? say.number(cell) : (cell ?? plain('-'));
+}
+
+/** `a, b and 7 more`; null if there are no items. */
+export function listOf(items: readonly Message[]): List | null {
+  const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
+  if (all.length === 0) return null;
+  return (most) => (most >= all.length ? say.listed(all, most) : andMore(say.joined(', ', ...all.slice(0, most)), all.length - most));
+}
+
+/** `0 to 3, 7 and 20 more` */
+export function numberList(numbers: readonly number[]): List {
+  const sorted = numbers.toSorted((one, other) => one - other);
+  return (most) => andMore(numberRanges(sorted.slice(0, most)), sorted.length - most);
+}
+
+function andMore(text: Message, others: number): Message {
+  return others > 0 ? message`${text} and ${say.number(others)} more` : text;
+}
+
+/** The `ifSame` of a column whose cell reads well after these words. */
+export function after(words: string): (cell: Message) => Message {
+  return (cell) => message`${plain(words)} ${cell}`;
+}
+
+export function topicColumn<Item>(topicOf: (item: Item) => Topic): Column<Item> {
+  return { heading: 'topic', of: (item) => topicName(topicOf(item)), ifSame: (_, item) => say.topic(topicOf(item)) };
 }
 
 /** Adds the capital letters and full stops. */

@@ -9,7 +9,7 @@ import { flowKey } from '../traffic.ts';
 import { type FlowView, nameColumns } from './flow-sections.ts';
 import { oncePerCapture, sentByFlow } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
-import { ABNORMAL, table } from './table.ts';
+import { ABNORMAL, after, table } from './table.ts';
 
 /** The greatest time that a Date can hold. */
 const MAX_DATE_MILLIS = 8.64e15;
@@ -44,17 +44,13 @@ export function timestampSection(facts: PageFacts, view: FlowView): Section {
     flows,
     [
       ...nameColumns(view),
-      { heading: 'records', of: ({ role }) => plain(role === 'producer' ? 'sent' : 'read') },
+      { heading: 'records', of: ({ role }) => plain(role === 'producer' ? 'sent' : 'read'), ifSame: after('records') },
       { heading: 'oldest', of: (flow) => date(boundsOf(flow)[0]) },
       { heading: 'newest', of: (flow) => date(boundsOf(flow).at(-1)) },
-      { heading: 'no timestamp', of: (flow) => missingOf(flow) || null },
+      { heading: 'no timestamp', of: missingOf, isRare: true },
     ],
     {
-      note: say.joined(
-        '; ',
-        types.length > 0 && plain(`type ${types.join(' and ')}`),
-        plain('UTC, from batch headers, which have the first and the newest one'),
-      ),
+      note: say.joined('; ', types.length > 0 && plain(`type ${types.join(' and ')}`), plain('in UTC, from the batch headers only')),
       weightOf: (flow) => (isUnusual(flow) ? ABNORMAL : flow.bytes),
     },
   );

@@ -15,7 +15,7 @@ import { lookup, sentToTopics } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { firstValueOf, logEndOf, offsetMove } from './partition-offsets.ts';
 import { count, type Quantity, quantityColumn, quantityText } from './quantity.ts';
-import { ABNORMAL, nodeIds, numberRanges, offset, table } from './table.ts';
+import { ABNORMAL, after, nodeIds, numberList, numberRanges, offset, table } from './table.ts';
 
 /** A count of partitions comes from the wire, and may be absurd. */
 const MAX_PARTITIONS = 100_000;
@@ -112,23 +112,25 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
     'Partitions',
     rows,
     [
-      { heading: 'partition', of: ({ indexes }) => numberRanges(indexes) },
+      { heading: 'partition', of: ({ indexes }) => numberList(indexes) },
       {
         heading: 'leader',
         of: ({ leader }) => quantityText(facts, leader, (nodeId) => (nodeId < 0 ? plain('none') : say.node(nodeId))),
-        isExpected: true,
+        ifUnseen: 'the leaders',
+        ifSame: after('leader:'),
       },
-      { heading: 'replicas', of: ({ replicas }) => nodeIds(replicas) },
-      { heading: 'in sync', of: ({ isr }) => nodeIds(isr) },
+      { heading: 'replicas', of: ({ replicas }) => nodeIds(replicas), ifSame: after('replicas:') },
+      { heading: 'in sync', of: ({ isr }) => nodeIds(isr), ifSame: after('in sync:') },
       { heading: 'offline', of: ({ offlineReplicas }) => nodeIds(offlineReplicas) },
-      { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, isExpected: true },
-      { heading: 'log end', of: ({ end }) => end, isNumber: true, isExpected: true },
+      { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, ifUnseen: 'the log start', ifSame: after('log start:') },
+      { heading: 'log end', of: ({ end }) => end, isNumber: true, ifUnseen: 'the log end' },
       { heading: 'last stable', of: ({ stable }) => offset(stable), isNumber: true },
       { heading: 'written', of: ({ written, indexes }) => ofEach(quantityText(facts, written), indexes), isNumber: true },
       {
         heading: 'unconfirmed',
-        of: ({ unconfirmed, indexes }) => ofEach(unconfirmed === null ? null : say.number(unconfirmed), indexes),
+        of: ({ unconfirmed, written, indexes }) => (unconfirmed === null ? written && 0 : ofEach(say.number(unconfirmed), indexes)),
         isNumber: true,
+        isRare: true,
       },
       { heading: 'on disk', of: ({ disk, indexes }) => ofEach(disk, indexes), isNumber: true },
     ],
@@ -218,19 +220,15 @@ export function keySection(facts: PageFacts, topic: Topic): Section {
   const tally = tallyOf(facts, topic);
   if (tally === undefined) return { title: 'Keys and values' };
   const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
-  return table(
-    facts,
-    'Keys and values',
-    [tally],
-    [
-      { heading: 'no key', of: ({ withoutKey }) => withoutKey },
-      { heading: 'null value', of: ({ nullValues }) => nullValues },
-      { heading: 'empty value', of: ({ emptyValues }) => emptyValues },
-      { heading: 'different keys', of: ({ keys }) => keys },
-      { heading: 'keys in several partitions', of: ({ keyMoves }) => keyMoves.length },
-    ],
-    {
-      note: message`of ${facts.details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}${hasNoAcks ? ' or sent with acks=0' : ''}`,
-    },
+  const records = message`${facts.details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}`;
+  const found = (what: string, count: number) => count > 0 && message`${plain(what)} in ${say.number(count)}`;
+  const counts = say.joined(
+    ', ',
+    found('no key', tally.withoutKey),
+    found('null value', tally.nullValues),
+    found('empty value', tally.emptyValues),
+    tally.keys > 0 && say.counted(tally.keys, 'distinct key'),
+    tally.keyMoves.length > 0 && message`${say.counted(tally.keyMoves.length, 'key')} in several partitions`,
   );
+  return { title: 'Keys and values', note: message`of ${records}${hasNoAcks ? ' or sent with acks=0' : ''}: ${counts}` };
 }
