@@ -80,6 +80,7 @@ async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, reco
     clock: (time) => cells.times.clock(time),
     explain: firstSentenceOn,
     maxRows: isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS,
+    width: printer.width,
     listsAllFindings: parsed.full === true,
   });
   const view = {

@@ -217,7 +217,7 @@ const stored = (attributes: number) => {
 
 /** A title, the options, the capture, what the page says, and what it doesn't. */
 const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
-  ["a topic's followers, the slow one first", ORDERS, slowFollower, /Followers .* 0 3 yes 10 0 500 ms 500 ms .*0 2 yes 10 0 10 ms 10 ms/],
+  ["a topic's followers, the slow one first", ORDERS, slowFollower, /Followers all in sync.* 0 3 10 0 500 ms 500 ms .*0 2 10 0 10 ms 10 ms/],
   ["the command for a slow follower's page", ORDERS, slowFollower, /Related: \S+ describe --resource broker:3 /],
   [
     'a slow follower, and not itself, as related to its leader',
@@ -250,7 +250,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the partitions that a broker should lead',
     broker(1),
     [shop(leaders(0, 2, 2))],
-    /Broker 1 is the preferred leader of partitions 0 and 1 .* led by broker 2 instead; broker 1 is in sync for all of them/,
+    /Broker 1 is the preferred leader of partitions 0 and 1 .* led by broker 2 instead\. Broker 1 is in sync for those partitions/,
   ],
   [
     'a broker that Metadata no longer lists',
@@ -274,7 +274,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'disks',
     broker(1),
     [shop(ordersMetadata(0), exchange(1, 'DescribeLogDirs', 4, { topics: null }, { ...OK, results: disks }))],
-    /\/b KAFKA_STORAGE_ERROR - - - .* \/a - 0 B 9\.0 GB 2\.0 MB/,
+    /\/b KAFKA_STORAGE_ERROR - - - \/a - 0 B 9\.0 GB 2\.0 MB/,
   ],
   [
     'a volume whose size overflowed',
@@ -410,7 +410,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'where a reader began whose fetch offset preceded the capture',
     ORDERS,
     [shop(fetch(1, {}, { 'orders-0': { highWatermark: 9, records: [batch(2, { offset: 7 })] } }), reads(2, 9, 0, 9))],
-    /Readers .* shop 7 2 /,
+    /Readers .* shop at offset 7 2 /,
   ],
   ['the log end before records with acks=1', ORDERS, [shop(changed(writes(1, 5), { acks: 1 }), reads(2, 5, 10, 15))], / 5 → 15 10 /],
   [

@@ -134,8 +134,8 @@ test.serial('each membership has its own last heartbeat, fetch and commit', asyn
   const [start = ''] = /\d\d:\d\d:\d\d/.exec(rows[0]?.['fetch'] ?? '') ?? [];
   const at = (second: number) => new Date(Date.parse(`1970-01-01T${start}Z`) + (second - 2) * 1000).toISOString().slice(11, 19);
   t.like(rows, [
-    { heartbeat: at(33), commit: at(3), 'longest time between heartbeats': `32 s (${at(1)} to ${at(33)})` },
-    { heartbeat: at(39), fetch: 'none seen', commit: 'none seen', 'longest time between heartbeats': '-' },
+    { heartbeat: at(33), commit: at(3), 'longest heartbeat gap': `32 s (${at(1)} to ${at(33)})` },
+    { heartbeat: at(39), fetch: 'none seen', commit: 'none seen', 'longest heartbeat gap': '-' },
   ]);
 });
 

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-import { ABNORMAL, type Column, name, table } from '../../../src/analysis/queries/describe/table.ts';
+import { ABNORMAL, after, type Column, name, numberList, table } from '../../../src/analysis/queries/describe/table.ts';
 import type { Section } from '../../../src/contract/description.ts';
 import { messageText } from '../../../src/contract/message.ts';
 import { type Extras, TablePrinter } from '../../../src/output/tables/table.ts';
@@ -25,6 +25,40 @@ test('equal rows are folded only in a section that is too long', (t) => {
   t.deepEqual(linesOf(3, { a: 5, b: 5, c: 9 }), [['a: 5', 'b: 5', 'c: 9'], 0]);
   t.deepEqual(linesOf(2, { a: 5, b: 5, c: 9 }), [['a and b (each of 2): 5', 'c: 9'], 0]);
 });
+
+type Read = readonly [client: string, topic: string, partitions: number[], errors: number];
+const readColumns: Column<Read>[] = [
+  { heading: 'client', of: ([id]) => name('client', id), ifSame: after('client') },
+  { heading: 'topic', of: ([, topic]) => name('topic', topic), ifSame: after('topic') },
+  { heading: 'partitions', of: ([, , indexes]) => numberList(indexes) },
+  { heading: 'errors', of: ([, , , errors]) => errors, isRare: true },
+];
+const a: Read = ['a', 'orders', [0], 0];
+const b: Read = ['b', 'orders', [1], 0];
+const many: Read = ['c', 'refunds', Array.from({ length: 30 }, (_, index) => 2 * index), 3];
+const ALL = 'client | topic | partitions';
+
+/** A title, the rows, the most rows, the terminal's width, and the note, the headings and the rows of the section. */
+const sectionCases: [string, Read[], number, number | null, string[]][] = [
+  ['has a column with one value in its title', [a, b], 9, 100, ['topic orders', 'client | partitions', 'a | 0', 'b | 1']],
+  ['keeps the columns of a single row', [a], 9, 100, ['', ALL, 'a | orders | 0']],
+  ['keeps a column with one value in a pipe', [a, b], 9, null, ['', ALL, 'a | orders | 0', 'b | orders | 1']],
+  ['keeps a column whose other value is in an omitted row', [a, b, many], 2, 100, ['', ALL, 'a | orders | 0', 'b | orders | 1']],
+  [
+    'shortens a list to the width, and prints 0 beside a rare count',
+    [a, many],
+    9,
+    54,
+    ['', `${ALL} | errors`, 'a | orders | 0 | 0', 'c | refunds | 0, 2, 4, 6, 8 and 25 more | 3'],
+  ],
+];
+
+for (const [what, items, maxRows, width, expected] of sectionCases)
+  test(`a section ${what}`, (t) => {
+    const { note = [], columns = [], rows = [] } = table({ style: { maxRows, width } }, 'Reads', items, readColumns);
+    const lines = [[messageText(note)], columns.map(({ heading }) => heading), ...rows.map(({ cells }) => cells.map((cell) => messageText(cell)))];
+    t.deepEqual(lines.map((cells) => cells.join(' | ')), expected);
+  });
 
 function printed(width: number, rows: readonly (readonly string[])[], extras: Extras = 'kept'): string[] {
   const theme = createTheme(new Chalk({ level: 0 }));

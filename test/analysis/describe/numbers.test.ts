@@ -59,13 +59,13 @@ const cellCases: CellCase[] = [
     'a lag that is known for some partitions says for how many',
     ORDERS,
     [consumerConnection(leaders(0, 1, 1), member, reads(1, 0, 5, 5), commits(2, 5))],
-    { Groups: [{ group: 'billing', lag: '0 in 1 of 2 partitions' }] },
+    { Groups: [{ group: 'billing', lag: '0 (1 of 2 partitions seen)' }] },
   ],
   [
     'a lag without the number of partitions says how many it has',
     [],
     [consumerConnection(member, reads(1, 0, 5, 9), commits(2, 5))],
-    { Groups: [{ lag: '4 in 1 partition' }] },
+    { Groups: [{ lag: '4 (1 partition seen)' }] },
   ],
   [
     'an old log end has its time, and makes the lag a lower bound',
@@ -114,7 +114,7 @@ const cellCases: CellCase[] = [
     'two retried batches are written once',
     ORDERS,
     [shop(idempotent(0, 0), idempotent(1, 10), idempotent(2, 0), idempotent(3, 10))],
-    { Partitions: [{ written: '20' }], Writers: [{ sent: '40', acknowledged: '40' }], 'Keys and values': [{ 'no key': '20' }] },
+    { Partitions: [{ written: '20' }], Writers: [{ sent: '40', acknowledged: '40' }] },
   ],
   [
     'a batch without a response makes the written records a lower bound',
@@ -208,7 +208,7 @@ const cellCases: CellCase[] = [
     'the records before the fetch offset are counted apart',
     ORDERS,
     [consumerConnection(fetch(0, { 'orders-0': { fetchOffset: 95 } }, { 'orders-0': { highWatermark: 100, records: [batch(100)] } }))],
-    { Readers: [{ records: '100', 'before fetch offset': '95' }] },
+    { Readers: [{ records: '100', discarded: '95' }] },
   ],
   [
     'the last offset read is not that of a transaction marker',
@@ -223,13 +223,7 @@ const cellCases: CellCase[] = [
         ),
       ),
     ],
-    { Offsets: [{ 'last offset read': '4' }] },
-  ],
-  [
-    'the keys of a reader that is far behind another are counted',
-    ORDERS,
-    [consumerConnection(reads(0, 90, 5, 95)), connectionOnPort('backfill', 1, reads(1, 0, 40, 95))],
-    { 'Keys and values': [{ 'no key': '45' }] },
+    { Offsets: [{ 'read to': '4' }] },
   ],
   [
     'a client id in two groups has the offsets of each',
@@ -256,7 +250,7 @@ const cellCases: CellCase[] = [
     'a consumer that commits without joining is a reader of its group',
     BILLING,
     [consumerConnection(reads(1, 100, 5, 105), withoutJoining(commits(2, 105)))],
-    { Reads: [{ client: 'reader', records: '5' }], Offsets: [{ 'began at': '100', committed: '105' }] },
+    { Reads: [{ client: 'reader', records: '5' }], Offsets: [{ 'read from': '100', committed: '105' }] },
   ],
   [
     '--until gives the partitions and members of that time',
@@ -268,13 +262,13 @@ const cellCases: CellCase[] = [
     '--until gives the last offset read of that time',
     [...BILLING, '--until', '+9s'],
     grows,
-    { Offsets: [{ 'assigned to': 'nobody in the capture' }, { 'last offset read': '14' }] },
+    { Offsets: [{ 'assigned to': 'nobody in the capture' }, { 'read to': '14' }] },
   ],
   [
     '--since gives the offsets of that time',
     [...BILLING, '--since', '+15s'],
     grows,
-    { Offsets: [{ 'began at': '25 (already reading)', committed: '25 → 40' }], Reads: [{ records: '15' }] },
+    { Offsets: [{ 'read from': '25', committed: '25 → 40' }], Reads: [{ records: '15' }] },
   ],
 ];
 
@@ -302,6 +296,24 @@ const logDirs = { results: [{ errorCode: 0, logDir: '/data', topics: [{ name: 's
 
 /** A title, the options, the capture, what the page says, and what it doesn't. */
 const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
+  [
+    'the keys of a reader that is far behind another are counted',
+    ORDERS,
+    [consumerConnection(reads(0, 90, 5, 95)), connectionOnPort('backfill', 1, reads(1, 0, 40, 95))],
+    /no key in 45$/m,
+  ],
+  [
+    'the keys of two retried batches are counted once',
+    ORDERS,
+    [shop(idempotent(0, 0), idempotent(1, 10), idempotent(2, 0), idempotent(3, 10))],
+    /no key in 20$/m,
+  ],
+  [
+    'the lag in time of a record that is older than the capture is unknown',
+    BILLING,
+    [consumerConnection(member, reads(1, 0, 5, 900), commits(2, 5), heartbeat(9), commits(10, 5))],
+    / 895 +unknown \(≥ 9 s\)/,
+  ],
   [
     'a page has no caveat if all leaders are in the capture',
     ORDERS,

@@ -1,12 +1,10 @@
 import { unwrapped } from '../../../src/base/text/no-break.ts';
 import { runInProcess } from '../../helpers/run-cli.ts';
 
-/** What `describe` prints on a terminal. Throws unless it succeeds. */
-export async function pageOf(words: readonly string[], file: string, columns = 100): Promise<string> {
-  const { code, stdout, stderr } = await runInProcess(['describe', '-q', '--no-color', '--no-pager', ...words, file], {
-    columns,
-    rows: 50,
-  });
+/** What `describe` prints on a terminal, or with null columns in a pipe. Throws unless it succeeds. */
+export async function pageOf(words: readonly string[], file: string, columns: number | null = 100): Promise<string> {
+  const terminal = columns === null ? null : { columns, rows: 50 };
+  const { code, stdout, stderr } = await runInProcess(['describe', '-q', '-f', 'table', '--no-color', '--no-pager', ...words, file], terminal);
   if (code !== 0) throw new Error(`describe ${words.join(' ')} ${file}: ${stderr}`);
   return unwrapped(stdout.toString());
 }

@@ -28,7 +28,7 @@ test.serial('the index has each override once, with its last value, and topics w
   const index = await page(t, ['--key', 'retention.ms,cleanup.policy'], { script: polls });
   t.regex(textOf(index, 'Configs'), /topic d cleanup\.policy delete Kafka's default/);
   const overrides = textOf(await page(t, [], { script: polls }), 'Overrides');
-  t.regex(overrides, /topic a retention\.ms 60000 \(1 min\) set on the topic topics b, c cleanup\.policy compact set on the topic/);
+  t.regex(overrides, /source: set on the topic.* topic a retention\.ms 60000 \(1 min\) topics b, c cleanup\.policy compact/);
   t.notRegex(overrides, /1000|topic d/);
 });
 
@@ -74,7 +74,7 @@ const keyed = (offset: number, ...records: [key: string | null, value: string | 
 };
 const FIRST = keyed(0, ['secret-key', 'secret-value'], ['b', null], [null, '']);
 const SECOND = keyed(0, ['secret-key', 'v'], ['c', 'v']);
-const KEY_COUNTS = [{ 'no key': '1', 'null value': '1', 'empty value': '1', 'different keys': '3', 'keys in several partitions': '1' }];
+const KEY_COUNTS = /: no key in 1, null value in 1, empty value in 1, 3 distinct keys, 1 key in several partitions$/;
 
 test.serial(
   'the keys and values that were written are counted, without those of other topics or refused batches, and none is printed',
@@ -85,7 +85,7 @@ test.serial(
       produce(2, { 'orders-2': { records: FIRST, errorCode: 10 } }),
     ];
     const text = await page(t, ORDERS, { script });
-    t.deepEqual(tableOf(text, 'Keys and values'), KEY_COUNTS);
+    t.regex(textOf(text, 'Keys and values'), KEY_COUNTS);
     t.like(tableOf(text, 'Writers')[0], { sent: '8', acknowledged: '5', refused: '3' });
     t.notRegex(text, /secret/);
   },
@@ -95,7 +95,7 @@ test.serial('without a producer, each fetched offset is counted once', async (t)
   const answered = { 'orders-0': { highWatermark: 3, records: FIRST }, 'orders-1': { highWatermark: 2, records: SECOND } };
   const script = range(2).map((second) => fetch(second, { 'orders-0': {}, 'orders-1': {} }, answered));
   const text = await page(t, ORDERS, { script });
-  t.deepEqual(tableOf(text, 'Keys and values'), KEY_COUNTS);
+  t.regex(textOf(text, 'Keys and values'), KEY_COUNTS);
   t.regex(textOf(text, 'Keys and values'), /of 5 records read/);
 });
 
@@ -120,8 +120,8 @@ test.serial('new batches with a used sequence number are told apart from an idem
 const member = [join(0, 1), sync(0.1, 'member-1', [0])];
 const beginnings = [
   ['its committed offset', [offsetFetch(0.2, 20)], '20 (committed)'],
-  ['the start of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -2, 20)], '20 (log start then)'],
-  ['the end of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -1, 20)], '20 (log end then)'],
+  ['the start of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -2, 20)], '20 (earliest)'],
+  ['the end of the log', [offsetFetch(0.2, -1), listOffsets(0.3, -1, 20)], '20 (latest)'],
   ['an offset that nothing explains', [offsetFetch(0.2, 5), listOffsets(0.3, -1, 30)], '20'],
   ['an offset that it was told only later', [offsetFetch(2, 20)], '20'],
 ] as const;
@@ -130,8 +130,8 @@ for (const [title, asked, began] of beginnings) {
   test.serial(`a group that began at ${title}`, async (t) => {
     const text = await page(t, ['--group', 'billing'], consumerConnection(member, [...asked], reads(1, 20, 5, 30), commits(3, 25)));
     t.like(tableOf(text, 'Offsets')[0], {
-      'began at': began,
-      'last offset read': '24',
+      'read from': began,
+      'read to': '24',
       'log end': '30',
       lag: '5',
       'assigned to': 'reader',
@@ -358,7 +358,7 @@ test.serial("a broker's page says when it was unavailable, and whether it was ba
     textOf(await pageOf(['--resource', 'broker:1'], `test/data/cluster/${name}.pcap.gz`), 'Availability');
   t.regex(
     await availability('broker-killed'),
-    /was not seen to come back\..* out of the ISR of (\d+) partitions\. For \1 of them, no later/,
+    /was not seen to come back\..* out of the ISR of \d+ partitions\. It was not seen to return to any of them/,
   );
   t.regex(await availability('healthy-rolling-restart'), /was seen back [\d.]+ s later\..* back in all of them/);
   t.is(await availability('healthy-steady'), '');

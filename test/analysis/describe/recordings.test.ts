@@ -5,7 +5,7 @@ import { bytesText, countText } from '../../../src/base/text/quantities.ts';
 import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { sweep } from '../../helpers/sweep.ts';
-import { pageOf, tableOf } from './page.ts';
+import { pageOf, tableOf, textOf } from './page.ts';
 
 // Checks the pages of real recordings, and compares their numbers with the exchanges in NDJSON, which the analysis has no part in.
 
@@ -82,6 +82,6 @@ for (const file of counted.map((name) => `test/data/${name}.pcap.gz`)) {
     const page = await pageOf(['--topic', topic, '--full'], file, 200);
     const keys = new Set(sent.flatMap(({ key }) => (key === null ? [] : JSON.stringify(key))));
     t.is(tableOf(page, 'Records')[0]?.['sent'] ?? tableOf(page, 'Writers')[0]?.['sent'], countText(sent.length));
-    t.is(tableOf(page, 'Keys and values')[0]?.['different keys'], countText(keys.size));
+    t.is(/([\d,]+) distinct key/.exec(textOf(page, 'Keys and values'))?.[1] ?? '0', countText(keys.size));
   });
 }

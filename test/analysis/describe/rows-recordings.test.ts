@@ -24,7 +24,7 @@ async function rowsOf<Row extends { readonly type: string }>(words: readonly str
   return <Type extends Row['type']>(type: Type) => rows.filter((row): row is Extract<Row, { type: Type }> => row.type === type);
 }
 
-const wholePage = (words: readonly string[], file: string) => pageOf([...words, '--full'], file, 10_000);
+const wholePage = (words: readonly string[], file: string) => pageOf([...words, '--full'], file, null);
 
 /** The number in a cell such as `≥ 1,500`, `3 → 15 at 12:03:10` or `15 each`; null if it has none. */
 function numberIn(cell: string | undefined): number | null {
@@ -55,7 +55,7 @@ async function checkTopic(t: ExecutionContext, file: string, topic: string, traf
     const cell = tableOf(page, 'Groups').find((row) => row['group'] === group.group)?.['lag'] ?? '';
     t.is(numberIn(cell), knownLag(group));
     if (group.partitionsKnown < group.partitions)
-      t.regex(cell, new RegExp(` in ${group.partitionsKnown} (of ${group.partitions} )?partition`));
+      t.regex(cell, new RegExp(` \\(${group.partitionsKnown} (of ${group.partitions} )?partition`));
   }
   const reads = traffic('flow').filter((row) => isOwn(row) && row.role === 'consumer');
   const [readers, fetched] = [tableOf(page, 'Readers'), sumOf(reads, ({ records }) => records ?? 0)];
@@ -68,7 +68,7 @@ async function checkTopic(t: ExecutionContext, file: string, topic: string, traf
       page,
     );
   for (const row of tableOf(page, 'Readers'))
-    for (const part of ['before fetch offset', 'read again', 'aborted']) t.true(totalOf([row], part) <= totalOf([row], 'records'), page);
+    for (const part of ['discarded', 'read again', 'aborted']) t.true(totalOf([row], part) <= totalOf([row], 'records'), page);
   for (const row of tableOf(page, 'Records')) t.true(totalOf([row], 'appended') <= totalOf([row], 'acknowledged'), page);
 }
 
@@ -93,7 +93,7 @@ async function checkClient(t: ExecutionContext, file: string, clientId: string) 
   const summary = await rowsOf<SummaryRow>(['summary', ...words, file]);
   t.deepEqual(
     tableOf(page, 'Requests')
-      .map((row) => [row['API']?.split(' ')[0], row['count'], numberIn(row['no response']) ?? 0, row['latency'] ?? '-'])
+      .map((row) => [row['API']?.split(' ')[0], row['count'], numberIn(row['no response']) ?? 0, row['p50 latency'] ?? '-'])
       .sort(),
     summary('api')
       .map(({ apiName, requests, unanswered, latencyMs }) => [
@@ -111,7 +111,7 @@ async function checkClient(t: ExecutionContext, file: string, clientId: string) 
     ['Writes', 'sent'],
     ['Writes', 'acknowledged'],
     ['Reads', 'records'],
-    ['Reads', 'before fetch offset'],
+    ['Reads', 'discarded'],
   ] as const;
   for (const [section, heading] of sums)
     t.is(

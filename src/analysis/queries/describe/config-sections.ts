@@ -263,7 +263,7 @@ function indexTable<Item extends Row>(
   words: Pick<Section, 'note'> & { facts?: Sentences },
 ): Section {
   const { column, prose } = remarks(rows, ({ last }) => last.caveat);
-  const style = { maxRows: facts.style.maxRows * INDEX_ROWS_FACTOR };
+  const style = { ...facts.style, maxRows: facts.style.maxRows * INDEX_ROWS_FACTOR };
   return table({ style }, title, rows, [first, ...valueColumns<Item>(facts), column], { ...words, prose });
 }
 

@@ -25,7 +25,7 @@ import { abnormalSubjects } from './related-pages.ts';
 import { clientSection, volumeColumns } from './request-sections.ts';
 import { shareSection } from './share-section.ts';
 import { type Subjects, topicOption } from './subjects.ts';
-import { type Column, name, sentences, size, table, topicName } from './table.ts';
+import { after, type Column, listOf, name, sentences, size, table, topicName } from './table.ts';
 
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
 export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
@@ -145,8 +145,8 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
       !topic && quantityColumn(facts, 'records', volume('records')),
       !topic && quantityColumn(facts, 'bytes', volume('bytes'), size),
       ...lagColumns<Row>(facts),
-      { heading: 'markers in the lag', of: ({ markers }) => markers || null, isExtra: true },
-      !topic && { heading: 'topics', of: ({ topics }) => (topics.length > 0 ? say.listed(topics.map(topicName)) : null), isExtra: true },
+      { heading: 'markers in the lag', of: ({ markers }) => markers, isRare: true, isExtra: true },
+      !topic && { heading: 'topics', of: ({ topics }) => listOf(topics.map(topicName)), isExtra: true, ifSame: after('all read') },
     ],
     { weightOf: ({ lag, writtenSince, flows }) => (lag?.value ?? 0) + writtenSince + Number(flows.length > 0) },
   );

@@ -52,6 +52,8 @@ export interface PageStyle {
   explain(resourceType: number, key: string): string | null;
   /** No table gets more rows than this, so that rows which can't be shown aren't built. */
   readonly maxRows: number;
+  /** The terminal's width, to which lists in tables are shortened. Null in a pipe, where each row must be complete for grep. */
+  readonly width?: number | null;
   /** Findings of one kind are listed separately, and so are routine events. */
   readonly listsAllFindings?: boolean;
 }

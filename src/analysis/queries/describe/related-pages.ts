@@ -12,8 +12,9 @@ const MAX_COMMANDS = 2;
 /** The options of `describe` for the subjects that a page's abnormal rows name, apart from those in its title. */
 export function abnormalSubjects(title: Message, sections: readonly Section[]): string[][] {
   const own = new Set(optionsFor(title).map(String));
-  const cells = sections.flatMap(({ rows = [] }) => rows.flatMap(({ isAbnormal, cells }) => (isAbnormal ? cells : [])));
-  return cells.flatMap(optionsFor).filter((options) => !own.has(String(options)));
+  // What all rows have in common is in the note.
+  const texts = sections.flatMap(({ rows = [], note = [] }) => rows.flatMap(({ isAbnormal, cells }) => (isAbnormal ? [...cells, note] : [])));
+  return texts.flatMap(optionsFor).filter((options) => !own.has(String(options)));
 }
 
 /** Those of a page's related pages whose subject has a problem, or an abnormal row on this page. */

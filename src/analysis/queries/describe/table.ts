@@ -37,8 +37,10 @@ export interface Column<Item> {
 export const ABNORMAL = 1e12;
 
 const TOP_ROWS = 8;
-/** Lists are shortened so that a row fits a terminal of this width. Each column has a gap before it. */
-const [PAGE_WIDTH, GAP] = [100, 2];
+/** The widths for which lists are shortened in a report, and in a pipe. */
+const [REPORT_WIDTH, PIPE_WIDTH] = [120, 400];
+/** The spaces before each column. */
+const GAP = 2;
 const MIN_LIST_WIDTH = 24;
 const MAX_SHORTENED_ITEMS = 16;
 
@@ -49,9 +51,13 @@ interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
   toneOf?(item: Item): SectionRow['tone'];
 }
 
+interface Styled {
+  readonly style: Pick<PageStyle, 'maxRows' | 'width'>;
+}
+
 /** A section with a row for each item. Columns that are false are left out. */
 export function table<Item>(
-  { style: { maxRows } }: { readonly style: Pick<PageStyle, 'maxRows'> },
+  { style: { maxRows, width = REPORT_WIDTH } }: Styled,
   title: string,
   items: readonly Item[],
   given: readonly (Column<NoInfer<Item>> | false)[],
@@ -65,12 +71,13 @@ export function table<Item>(
   const shown = mostImportant(rows, (equal) => maxOf(equal, weightOf), maxRows);
   const all = wanted.map((column) => ({ ...column, cells: shown.map((equal) => cellOf(column, equal)) }));
   const filled = all.filter(({ cells, isRare }) => cells.some((cell) => cell !== null && !(isRare && cell === 0)));
-  const common = filled.map((column) => (rows.length > 1 ? commonWords(column, items) : null));
+  const room = Number.isFinite(maxRows) ? (width ?? PIPE_WIDTH) : Number.POSITIVE_INFINITY;
+  const common = filled.map((column) => (rows.length > 1 && width !== null ? commonWords(column, items, room) : null));
   const inTitle = common.includes(null) ? common : [];
   const columns = filled.filter((_, at) => !inTitle[at]);
   const [first] = columns;
   if (first) first.cells = first.cells.map((cell, index) => withCount(cell, shown[index]?.length ?? 1));
-  const texts = cellTexts(columns, Number.isFinite(maxRows) ? PAGE_WIDTH : Number.POSITIVE_INFINITY);
+  const texts = cellTexts(columns, room);
   const unseen = all.flatMap((column) => (items.length > 0 && !filled.includes(column) && column.ifUnseen) || []);
   const stated = sentences(facts);
   const notes = [say.joined(', ', ...inTitle), note ?? [], unseenText(unseen)].filter(({ length }) => length > 0);
@@ -94,8 +101,9 @@ export function table<Item>(
 }
 
 /** For a table of the largest items beside others on its page: if it has to be cut anyway, it keeps only a few rows. */
-export function topRowsOf({ style: { maxRows } }: { readonly style: Pick<PageStyle, 'maxRows'> }, count: number) {
-  return { style: { maxRows: count > maxRows ? Math.min(maxRows, TOP_ROWS) : maxRows } };
+export function topRowsOf({ style }: Styled, count: number): Styled {
+  const { maxRows } = style;
+  return { style: { ...style, maxRows: count > maxRows ? Math.min(maxRows, TOP_ROWS) : maxRows } };
 }
 
 /** The `most` rows of the greatest weight: the abnormal ones first, and otherwise in the given order. */
@@ -120,12 +128,12 @@ function withCount(cell: Cell, items: number): Cell {
 }
 
 /** The words for the title if all items have the same cell, including those whose rows are left out. */
-function commonWords<Item>({ of, ifSame }: Column<Item>, items: readonly Item[]): Message | null {
+function commonWords<Item>({ of, ifSame }: Column<Item>, items: readonly Item[], width: number): Message | null {
   const [first] = items;
   if (ifSame === undefined || first === undefined || of(first) === null) return null;
   const textOf = (item: Item) => messageText(cellText(of(item)));
   const text = textOf(first);
-  return items.every((item) => textOf(item) === text) ? ifSame(shortened(of(first), PAGE_WIDTH - MIN_LIST_WIDTH), first) : null;
+  return items.every((item) => textOf(item) === text) ? ifSame(shortened(of(first), width - MIN_LIST_WIDTH), first) : null;
 }
 
 function unseenText(nouns: readonly string[]): Message {
@@ -215,7 +223,8 @@ export function name(kind: ValueKind, value: string): Message {
 }
 
 export function topicName(topic: Topic): Message {
-  return message`${topic.isUnnamed ? 'id ' : ''}${name('topic', topic.name)}`;
+  const remark = topic.name.endsWith(' ') ? ' (ends with a space)' : topic.name.startsWith(' ') ? ' (begins with a space)' : '';
+  return message`${topic.isUnnamed ? 'id ' : ''}${name('topic', topic.name)}${remark}`;
 }
 
 export type ClientName = Pick<Client, 'id' | 'host'>;
