@@ -217,7 +217,12 @@ const stored = (attributes: number) => {
 
 /** A title, the options, the capture, what the page says, and what it doesn't. */
 const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
-  ["a topic's followers, the slow one first", ORDERS, slowFollower, /Followers all in sync.* 0 3 10 0 500 ms 500 ms .*0 2 10 0 10 ms 10 ms/],
+  [
+    "a topic's followers, the slow one first",
+    ORDERS,
+    slowFollower,
+    /Followers all in sync.* 0 3 10 0 500 ms 500 ms .*0 2 10 0 10 ms 10 ms/,
+  ],
   ["the command for a slow follower's page", ORDERS, slowFollower, /Related: \S+ describe --resource broker:3 /],
   [
     'a slow follower, and not itself, as related to its leader',

@@ -56,8 +56,15 @@ const sectionCases: [string, Read[], number, number | null, string[]][] = [
 for (const [what, items, maxRows, width, expected] of sectionCases)
   test(`a section ${what}`, (t) => {
     const { note = [], columns = [], rows = [] } = table({ style: { maxRows, width } }, 'Reads', items, readColumns);
-    const lines = [[messageText(note)], columns.map(({ heading }) => heading), ...rows.map(({ cells }) => cells.map((cell) => messageText(cell)))];
-    t.deepEqual(lines.map((cells) => cells.join(' | ')), expected);
+    const lines = [
+      [messageText(note)],
+      columns.map(({ heading }) => heading),
+      ...rows.map(({ cells }) => cells.map((cell) => messageText(cell))),
+    ];
+    t.deepEqual(
+      lines.map((cells) => cells.join(' | ')),
+      expected,
+    );
   });
 
 function printed(width: number, rows: readonly (readonly string[])[], extras: Extras = 'kept'): string[] {

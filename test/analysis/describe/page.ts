@@ -4,7 +4,10 @@ import { runInProcess } from '../../helpers/run-cli.ts';
 /** What `describe` prints on a terminal, or with null columns in a pipe. Throws unless it succeeds. */
 export async function pageOf(words: readonly string[], file: string, columns: number | null = 100): Promise<string> {
   const terminal = columns === null ? null : { columns, rows: 50 };
-  const { code, stdout, stderr } = await runInProcess(['describe', '-q', '-f', 'table', '--no-color', '--no-pager', ...words, file], terminal);
+  const { code, stdout, stderr } = await runInProcess(
+    ['describe', '-q', '-f', 'table', '--no-color', '--no-pager', ...words, file],
+    terminal,
+  );
   if (code !== 0) throw new Error(`describe ${words.join(' ')} ${file}: ${stderr}`);
   return unwrapped(stdout.toString());
 }

@@ -51,14 +51,14 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
         of: (member) => subscriptionOf(facts, facts.topicsOf(member)),
         isExtra: isImplied,
         ifUnseen: 'their subscriptions',
-        ifSame: after('each subscribed to'),
+        ifSame: isImplied ? () => plain('each subscribed to its assigned topics') : after('each subscribed to'),
       },
       { heading: 'last assigned', of: (member) => assignmentOf(facts, facts.topicsOf(member)), ifUnseen: 'their assignments' },
       { heading: 'joined', of: (member) => joinedText(facts, member) },
       {
         heading: 'at the end',
         of: (member) => absenceOf(facts, member) ?? plain('member'),
-        ifSame: (_, member) => (absenceOf(facts, member) ? null : plain('all still members at the end')),
+        ifSame: (_, member) => (absenceOf(facts, member) ? null : plain('all present at the end')),
       },
     ],
     {

@@ -13,7 +13,9 @@ const MAX_COMMANDS = 2;
 export function abnormalSubjects(title: Message, sections: readonly Section[]): string[][] {
   const own = new Set(optionsFor(title).map(String));
   // What all rows have in common is in the note.
-  const texts = sections.flatMap(({ rows = [], note = [] }) => rows.flatMap(({ isAbnormal, cells }) => (isAbnormal ? [...cells, note] : [])));
+  const texts = sections.flatMap(({ rows = [], note = [] }) =>
+    rows.flatMap(({ isAbnormal, cells }) => (isAbnormal ? [...cells, note] : [])),
+  );
   return texts.flatMap(optionsFor).filter((options) => !own.has(String(options)));
 }
 

@@ -38,7 +38,7 @@ export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[
     usagesOf(item).length === 0 ? null : sumOf(usagesOf(item), (usage) => usage[member]);
   return [
     { heading: 'requests', of: (item) => sum(item, 'requests') },
-    { heading: 'to broker', of: (item) => size(sum(item, 'requestBytes')), isNumber: true },
+    { heading: 'to broker', of: (item) => size(sum(item, 'requestBytes')), isNumber: true, isExtra: true },
     { heading: 'from broker', of: (item) => size(sum(item, 'responseBytes')), isNumber: true },
   ];
 }
@@ -190,7 +190,8 @@ function largestFlow(flows: readonly Flow[]): Flow | undefined {
 function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): List | Message | null {
   const main = outweighingApi(usages);
   if (main !== undefined) return say.api(main);
-  if (largest !== undefined) return message`${verbs[largest.role]} ${topicName(largest.topic)}`;
+  if (largest !== undefined)
+    return message`${verbs[largest.role]} ${largest.topic.isUnnamed ? 'an unnamed topic' : topicName(largest.topic)}`;
   const byApi = indexed(usages, ({ origin }) => origin.apiKey);
   const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
   const all = [...byApi.keys()];
