@@ -68,7 +68,7 @@ export interface SectionRow<Text = Message> {
 }
 
 /** The heading of the `failure` rows in tables, on pages and in the report. */
-export const OTHER_FAILURES = 'Failures that no finding covers';
+export const OTHER_FAILURES = 'Other failed requests and connections';
 
 /** The rows of each section, unless the page is printed in full. */
 export const SECTION_ROWS = 20;

@@ -65,11 +65,9 @@ export function shareText({ share }: LoadRow): string {
   return share < 0.005 ? '<1 %' : `${Math.round(share * 100)} %`;
 }
 
-/** `of 190 clients; not counted: replication, with 1.2 MB out` */
+/** `of 190 clients, without 1.2 MB of replication` */
 export function loadNote(rows: readonly LoadRow[]): string {
   const replicated = rows.find(({ measure }) => measure === 'responseBytes')?.replication ?? 0;
   const clients = `of ${many(rows[0]?.totalClients ?? 0, 'client')}`;
-  return replicated === 0
-    ? `${clients}; replication is not counted`
-    : `${clients}; not counted: replication, with ${bytesText(replicated)} out`;
+  return `${clients}, without ${replicated === 0 ? '' : `${bytesText(replicated)} of `}replication`;
 }

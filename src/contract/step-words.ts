@@ -9,6 +9,8 @@ import type { StepRow } from './step-row.ts';
 const LISTED_BROKERS = 5;
 /** Shorter durations are not shown. */
 const NOTABLE_MILLIS = 100;
+/** Only brokers send these, with their node id as the client id (`NodeToControllerChannelManager`). */
+const BROKER_APIS = ['BrokerRegistration', 'BrokerHeartbeat', 'AlterPartition', 'AllocateProducerIds', 'AssignReplicasToDirs', 'Envelope'];
 
 export function clientHost(step: Pick<StepRow, 'client' | 'clientHost'>): string {
   return step.clientHost ?? hostOf(step.client);
@@ -22,10 +24,12 @@ export function clientKey(step: Pick<StepRow, 'clientId' | 'client' | 'clientHos
 export function clientNames(steps: readonly StepRow[]): Map<string, string> {
   const clients = [...indexed(steps, clientKey).values()].map(([first]) => first);
   const byId = indexed(clients, ({ clientId }) => clientId);
+  const brokers = new Set(steps.filter(({ apiName }) => BROKER_APIS.includes(apiName ?? '')).map(clientKey));
   const nameOf = (step: StepRow) => {
     const { clientId } = step;
     if (!clientId) return clientHost(step);
-    return byId.get(clientId)?.length === 1 ? clientId : `${clientId}@${clientHost(step)}`;
+    const name = /^\d+$/.test(clientId) && brokers.has(clientKey(step)) ? `broker ${clientId}` : clientId;
+    return byId.get(clientId)?.length === 1 ? name : `${name}@${clientHost(step)}`;
   };
   return new Map(clients.map((step) => [clientKey(step), nameOf(step)]));
 }

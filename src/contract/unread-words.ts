@@ -15,9 +15,12 @@ const LABELS: Readonly<Record<Exclude<UnreadReason, HarmlessReason>, string>> = 
   limit: 'Beyond a limit of kafka-dissect',
 };
 
+/** Only the analysis of TCP tells the gaps of the capture from the data that never arrived. */
+const UNEXPLAINED_GAPS = 'Missed by the capture or dropped by the network';
+
 const SKIPPED: Readonly<Partial<Record<UnreadReason, string>>> = {
   'capture-edge': 'in flight when the capture began or ended',
-  'connection-closed': 'cut off by closed connections',
+  'connection-closed': 'of requests or responses that were unfinished when their connection closed',
   'not-delivered': 'because the network dropped packets',
 };
 
@@ -65,9 +68,20 @@ export function unreadPhrases(unread: readonly Unread[]): string[] {
 }
 
 /** Why a result may be incomplete, with a line for each label, such as `Not decoded: 1 malformed packet`. Empty if nothing hides traffic. */
-export function unreadTexts(unread: readonly Unread[]): string[] {
-  const byLabel = indexed(unread.filter(hidesTraffic), ({ reason }) => LABELS[reason]);
+export function unreadTexts(unread: readonly Unread[], labels = LABELS): string[] {
+  const byLabel = indexed(unread.filter(hidesTraffic), ({ reason }) => labels[reason]);
   return Array.from(byLabel, ([label, all]) => `${label}: ${unreadPhrases(all).join(', ')}`);
+}
+
+/** Like {@link unreadTexts}, for the totals of a `SummaryRecord`, which count data that the network dropped as not captured. */
+export function recordUnreadTexts(unread: readonly Unread[]): string[] {
+  const has = (code: Unread['diagnostic']) => unread.some(({ diagnostic, reason }) => diagnostic === code && reason === 'not-captured');
+  return unreadTexts(unread, has('tcp-gap') && !has('packets-dropped') ? { ...LABELS, 'not-captured': UNEXPLAINED_GAPS } : LABELS);
+}
+
+/** Words that limit a negative statement, such as "nothing matches", if a part of the capture is unread. They begin with a space. */
+export function inReadPart(hasUnreadPart: boolean): string {
+  return hasUnreadPart ? ' in what could be read' : '';
 }
 
 /** The line that precedes an empty result if connections were not decrypted; otherwise none. */

@@ -77,7 +77,7 @@ for (const [title, connections, expected] of headings) {
   test.serial(`the first line of summary and describe says where the capture was taken: ${title}`, async (t) => {
     const [summary = ''] = (await outputOf(t, ['summary'], connections)).split('\n');
     const [index] = (await outputOf(t, ['describe'], connections)).split('\n');
-    t.is(summary.match(/^At broker.*/)?.[0].replace('At', 'at') ?? null, expected);
+    t.is(summary.match(/(?<=^Captured )at broker.*/)?.[0] ?? null, expected);
     t.is(index, expected === null ? 'Overview' : `Overview ${expected}`);
   });
 }

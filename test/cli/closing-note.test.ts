@@ -11,7 +11,7 @@ const TLS = 'captures/kafka4.1-tls1.3.pcap';
 /** Begins in the middle of its connections. */
 const EDGES = 'captures/incident-max-message-bytes.pcap.gz';
 const GAP_NOTE =
-  'kafka-dissect: warning: the output may be incomplete (details: --verbose)\n  Incomplete capture: 1 gap where TCP data was never captured (1.4 kB)\n';
+  'kafka-dissect: warning: the output may be incomplete (details: --verbose)\n  Missed by the capture or dropped by the network: 1 gap where TCP data was never captured (1.4 kB)\n';
 
 /** A progress bar draws nothing on a stream that is not a TTY. */
 const errorTerminal = { columns: 100, isTTY: false } as WriteStream;

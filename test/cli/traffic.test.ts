@@ -27,7 +27,7 @@ const records = [batch(5, { offset: 120 })];
 
 test('the tables fit 80 columns, and show the refused records and the pause', async (t) => {
   const text = showTraffic(await traffic(INCIDENT), printer, cells);
-  t.regex(text, /invoices .*\n.*from billing .*[▁-█]_{4,}[▁-█].*\s+30 refused, MESSAGE_TOO_LARGE/);
+  t.regex(text, /invoices .*\n.*from billing +30 +30 .*[▁-█]_{4,}[▁-█][\s\S]*billing .*MESSAGE_TOO_LARGE +30\n/);
   t.deepEqual(
     text.split('\n').filter((line) => line.length > 80),
     [],
@@ -120,7 +120,7 @@ test('a terminal shows the largest of 6,000 flows and the one that fails, and co
   const kept = [...candidateRows([...rows.slice(0, 1), ...flows], leftOut)];
   t.regex(
     showTraffic(kept, printer, cells, leftOut),
-    /app-3 .*\n.*app-5999 .*\s+INVALID_RECORD ×1\n.*from at least 4,996 more producers .*\n +and 5,995 more/,
+    /app-3 .*\n.*app-5999 .*\n.*from at least 4,996 more producers .*\n +and 5,995 more.*\n\nErrors.*\n.*\n.*app-5999 .*INVALID_RECORD +1\n/,
   );
 });
 
@@ -173,7 +173,10 @@ test('the tables say where lost or cut packets may make counts too low', async (
   const packets = tcpConversation({ messages: Array(3).fill({ from: 'client', bytes }) });
   for (const [capture, warning] of [
     [pcapFile(packets), ''],
-    [pcapFile(packets.toSpliced(4, 1)), 'Counts may be too low. Incomplete capture: 1 gap where TCP data was never captured (192 B).'],
+    [
+      pcapFile(packets.toSpliced(4, 1)),
+      'Counts may be too low. Missed by the capture or dropped by the network: 1 gap where TCP data was never captured (192 B).',
+    ],
     [
       pcapFile(packets, { snaplen: 200 }),
       'Counts may be too low. Incomplete capture (use tcpdump -s 0): packets cut by the snapshot length (138 B).',

@@ -107,11 +107,14 @@ for (const [title, [segments, expected]] of Object.entries(endings)) {
 
 test('a response that a reset cut off is counted as skipped, and stays in `lost` and in --strict', async (t) => {
   const path = scratchFile(t, 'reset.pcap', captureOf([clientResets]));
-  t.regex((await runCli(['summary', '-f', 'table', path])).stdout, /^Skipped 100 B cut off by closed connections\.$/m);
+  t.regex(
+    (await runCli(['summary', '-f', 'table', path])).stdout,
+    /^Skipped 100 B of requests or responses that were unfinished when their connection closed\.$/m,
+  );
   const { code, stdout, stderr } = await runCli(['--strict', '--events', path]);
   t.is(code, 3);
   t.regex(stdout, /"lost":\{"frame-incomplete":\{"count":1,"bytes":100\}\}/);
-  t.regex(stderr, /^ {2}skipped +100 bytes cut off by closed connections$/m);
+  t.regex(stderr, /^ {2}skipped +100 bytes of requests or responses that were unfinished when their connection closed$/m);
 });
 
 test('the bytes before the first request of a connection that began earlier are at the edge of the capture', async (t) => {

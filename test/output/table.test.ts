@@ -37,3 +37,16 @@ for (const width of [70, 80, 120, 200, null]) {
     t.true(plain.split('\n').every((line) => columnsOf(line) <= (width ?? Number.POSITIVE_INFINITY)));
   });
 }
+
+test('a column with one value moves beside the title on a terminal, and stays in a pipe', (t) => {
+  const plain = createTheme(new Chalk({ level: 0 }));
+  const cell = (text: string) => ({ text, style: plain.name });
+  const table = {
+    title: 'Lag',
+    columns: [{ heading: 'group', ifSame: (group: string) => `group ${group}` }, { heading: 'topic' }],
+    rows: ['a', 'b'].map((topic) => [cell('billing'), cell(topic)]),
+    legend: [cell('A sentence.')],
+  };
+  t.is(new TablePrinter(80, plain).print(table), 'Lag  all rows: group billing\n  topic\n  a\n  b\n  A sentence.\n');
+  t.is(new TablePrinter(null, plain).print(table), 'Lag\n  group    topic\n  billing  a\n  billing  b\n  A sentence.\n');
+});

@@ -414,7 +414,7 @@ test('a page without data is smaller than 600 KB', async (t) => {
 
 test('a report lists the failures that no finding covers, in place of its verdict', async (t) => {
   const text = visibleText((await pageOf('test/data/findings/rewind-while-a-member-runs.pcap.gz')).html);
-  t.regex(text, /Failures that no finding covers.*ops-script.*UNKNOWN_MEMBER_ID/s);
+  t.regex(text, /Other failed requests and connections.*ops-script.*UNKNOWN_MEMBER_ID/s);
   t.notRegex(text, /No fault check/);
 });
 

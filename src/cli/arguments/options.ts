@@ -190,7 +190,7 @@ export const answerOptions = {
 
 export const summaryOptions = {
   ...answerOptions,
-  full: flag('Output', "Print each finding separately and in full, and don't shorten tables"),
+  full: flag('Output', 'Print each finding separately and in full, and all tables with all rows and columns'),
   rows: rowsOption<SummaryRow['type']>([
     'capture',
     'finding',

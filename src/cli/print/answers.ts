@@ -88,14 +88,19 @@ export class RowPrinter<Row extends object> {
   #hasMatch = false;
   #hasLossRow = false;
 
-  static async create<Row extends object>(parsed: AnswerArguments, show: ShowRows<Row>, run: Run): Promise<RowPrinter<Row>> {
+  static async create<Row extends object>(
+    parsed: AnswerArguments,
+    show: ShowRows<Row>,
+    run: Run,
+    extras?: Extras,
+  ): Promise<RowPrinter<Row>> {
     const format = formatOf(parsed, run.streams);
     // Throws if the format can't show times in the style that was asked for.
     timeStyle(parsed, format);
     const { rows: type = null } = parsed;
     if (format === 'ndjson') return new RowPrinter<Row>(type, null, null, run);
     if (format === 'csv') return new RowPrinter<Row>(type, null, (await import('../../output/csv.ts')).csvLines, run);
-    return new RowPrinter<Row>(type, { ...(await tablesOf(parsed, run)), show }, null, run);
+    return new RowPrinter<Row>(type, { ...(await tablesOf(parsed, run, extras)), show }, null, run);
   }
 
   private constructor(type: string | null, tables: RowTables<Row> | null, sheet: WriteSheet | null, run: Run) {

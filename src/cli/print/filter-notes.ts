@@ -5,7 +5,7 @@ import { counted } from '../../base/text/quantities.ts';
 import { type Message, messageText } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Unread } from '../../contract/unread.ts';
-import { undecryptedLines } from '../../contract/unread-words.ts';
+import { inReadPart, undecryptedLines } from '../../contract/unread-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { commandText } from '../../output/shell.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
@@ -73,7 +73,7 @@ export function nothingMatches(
   const namesGroup = filter.options.group !== undefined || /(^|,)group:/i.test(filter.options.resource ?? '');
   return [
     ...undecrypted,
-    `Nothing matches ${asked}${undecrypted.length === 0 ? '' : ' in what could be read'}.`,
+    `Nothing matches ${asked}${inReadPart(undecrypted.length > 0)}.`,
     ...filterHints(filter, record, run),
     ...(namesGroup ? groupHints.map((hint) => run.redactor?.message(hint) ?? messageText(hint)) : []),
   ];

@@ -1,7 +1,7 @@
 import { countText, many } from '../../base/text/quantities.ts';
 import { withoutResponseCounts } from '../../contract/reasons.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
-import { unreadTexts } from '../../contract/unread-words.ts';
+import { recordUnreadTexts } from '../../contract/unread-words.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 
 /** Collects the results of a run's passes for the brief note that replaces warnings and the closing summary on a terminal. */
@@ -29,7 +29,9 @@ export class ClosingNote {
 
   /** A headline and a line for each kind of unread data; none if the output is complete. */
   lossLines(): string[] {
-    const losses = this.#records.flatMap(({ unread }) => unreadTexts(unread.filter(({ diagnostic }) => !this.#reported.has(diagnostic))));
+    const losses = this.#records.flatMap(({ unread }) =>
+      recordUnreadTexts(unread.filter(({ diagnostic }) => !this.#reported.has(diagnostic))),
+    );
     return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
   }
 

@@ -3,6 +3,7 @@ import { unique } from '../../base/collections.ts';
 import { filterWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import { type SubjectKind, subjectFilter } from '../../contract/subject-kinds.ts';
+import { inReadPart } from '../../contract/unread-words.ts';
 import type { FilterOptions } from '../../filters/filter-options.ts';
 import { Misses } from '../../filters/misses.ts';
 import { subjectNamesAnswer } from '../../library/subject-names.ts';
@@ -39,7 +40,7 @@ export async function findSubject(name: string, parsed: AnswerArguments, run: Ru
   const [only, other] = filters;
   if (only === undefined) {
     const undecrypted = undecryptedNote(record.unread, run);
-    const notFound = `no file, topic, group, client or broker is named ${shown}${undecrypted.length === 0 ? '' : ' in what could be read'}`;
+    const notFound = `no file, topic, group, client or broker is named ${shown}${inReadPart(undecrypted.length > 0)}`;
     throw new InputError([...undecrypted, notFound, ...(run.redactor ? [] : misses.hints())].join('\n'));
   }
   if (other === undefined) return only;

@@ -1,5 +1,6 @@
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Answer } from '../../library/answer.ts';
+import type { Extras } from '../../output/tables/table.ts';
 import { filterOptionsOf } from '../arguments/filter-options.ts';
 import { type AnswerArguments, RowPrinter, type ShowRows } from '../print/answers.ts';
 import type { Run, RunPass } from './run.ts';
@@ -15,8 +16,9 @@ export async function printAnswer<Row extends object>(
   parsed: AnswerArguments,
   answer: Answer<Row> & RunPass,
   show: ShowRows<Row>,
+  extras?: Extras,
 ): Promise<void> {
-  const printer = await RowPrinter.create(parsed, show, run);
+  const printer = await RowPrinter.create(parsed, show, run, extras);
   const record = await run.read(answer);
   // If no capture could be read, print no tables. NDJSON and CSV still get the row that reports the failure.
   if (!isUnreadable(record) || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);

@@ -3,6 +3,7 @@ import { capturePointText } from '../../contract/capture-point.ts';
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/rows.ts';
 import type { ServiceClientRow } from '../../contract/service-rows.ts';
 import { skippedText, unreadTexts } from '../../contract/unread-words.ts';
+import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import type { Cells } from './cells.ts';
@@ -10,8 +11,15 @@ import type { Cell, Table } from './table.ts';
 import { type ColumnOf, tableOf } from './table-of.ts';
 
 const EXTRA_NUMBER = { isNumber: true, isExtra: true };
+const SEVERAL = 'several';
+/** The broker's own time gets a column only if, for some API, it is less than this share of the latency. */
+const MAX_BROKER_SHARE = 0.8;
+const SLOW_MILLIS = 1000;
+const NOTABLE_UNANSWERED_SHARE = 0.01;
+/** A broker holds these requests until records arrive, or until the other members of the group are ready. */
+const DELAYED_APIS = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 
-/** The heading of `summary`: where the capture was taken, what was read, and what could not be read. */
+/** The heading of `summary`: two lines on where the capture was taken and what was read, and then what could not be read. */
 export function captureTexts(row: CaptureRow, cells: Cells, width: number | null): Cell[] {
   const { packets, bytes, connections, clusters, capturedAt } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
@@ -20,17 +28,22 @@ export function captureTexts(row: CaptureRow, cells: Cells, width: number | null
   const read = `${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`;
   const unseen = unreadTexts(row.unread).map((text) => cells.plain(text));
   if (capturedAt === undefined) return [cells.heading(read), cells.plain(kafka + others + cluster), ...unseen];
-  // The heading keeps to two lines. A capture at one broker has only one cluster, so its id matters least.
-  const longestFirst = [kafka + others + cluster, kafka + others, kafka].map((more) => `${read}, ${more}`);
-  const second = longestFirst.find((text) => width === null || columnsOf(text) <= width) ?? read;
-  return [cells.heading(capturePointText(capturedAt).replace('at', 'At')), cells.plain(second), ...unseen];
+  const firstThatFits = (texts: readonly string[]) => texts.find((text) => width === null || columnsOf(text) <= width);
+  const places = [capturedAt, { ...capturedAt, groups: 0 }].map((point) => `Captured ${capturePointText(point)}`);
+  // A capture at one broker has only one cluster, so its id matters least.
+  const totals = [kafka + others + cluster, kafka + others, kafka].map((more) => `${read}, ${more}`);
+  return [
+    cells.heading(firstThatFits(places) ?? `Captured at broker ${capturedAt.broker}`),
+    cells.plain(firstThatFits(totals) ?? read),
+    ...unseen,
+  ];
 }
 
-/** What the capture's start and end, or a connection's end, cut off. That is usually harmless, but bytes may also be stuck in the network. */
-export function edgeTexts({ withoutBeginning, unread }: CaptureRow, cells: Cells): Cell[] {
-  const skipped = skippedText(unread);
+/** What the capture's start and end, a connection's end or the network cut off. Without `isWhole`, only what the network did. */
+export function edgeTexts({ withoutBeginning, unread }: CaptureRow, isWhole: boolean, cells: Cells): Cell[] {
+  const skipped = skippedText(unread.filter(({ reason }) => isWhole || reason === 'not-delivered'));
   return [
-    ...(withoutBeginning === 0 ? [] : [`${many(withoutBeginning, 'connection')} began before the capture.`]),
+    ...(isWhole && withoutBeginning > 0 ? [`${many(withoutBeginning, 'connection')} began before the capture.`] : []),
     ...(skipped === null ? [] : [`Skipped ${skipped}.`]),
   ].map((text) => cells.muted(text));
 }
@@ -39,22 +52,29 @@ export function edgeTexts({ withoutBeginning, unread }: CaptureRow, cells: Cells
 export function clientTable(rows: readonly (ClientRow | ServiceClientRow)[], cells: Cells): Table {
   const columns: ColumnOf<ClientRow | ServiceClientRow>[] = [
     { heading: 'client', cell: (row) => cells.orUnknown('service' in row ? row.service : row.clientId) },
-    { heading: 'software', cell: (row) => cells.muted(softwareText(row)) },
-    { heading: 'principal', isExtra: true, cell: (row) => cells.plain(usersText(row)) },
+    { heading: 'software', isExtra: true, ifSame: (text) => (text === '-' ? '' : text), cell: (row) => cells.muted(softwareText(row)) },
+    {
+      heading: 'principal',
+      isExtra: true,
+      ifSame: (text) => `principal ${text}`,
+      cell: (row) => (row.principals.some(Boolean) ? cells.plain(usersText(row)) : null),
+    },
     {
       heading: 'address',
       isExtra: true,
-      cell: (row) => cells.muted('service' in row && row.addresses.length > 1 ? 'several' : row.addresses.join(', ')),
+      ifSame: (text) => (text === SEVERAL ? 'each from several addresses' : `from ${text}`),
+      cell: (row) => cells.muted('service' in row && row.addresses.length > 1 ? SEVERAL : row.addresses.join(', ')),
     },
     { heading: 'requests', isNumber: true, cell: (row) => cells.plain(countText(row.requests)) },
-    { heading: 'per min', isNumber: true, cell: (row) => cells.plain(rateText(row)) },
+    { heading: 'per min', isNumber: true, cell: (row) => rateCell(row, cells) },
     { heading: 'received', isNumber: true, cell: (row) => cells.muted(bytesText(row.responseBytes)) },
     { heading: 'resources/request', ...EXTRA_NUMBER, cell: (row) => cells.muted(row.resourcesPerRequest ?? '-') },
     { heading: 'all keys', ...EXTRA_NUMBER, cell: (row) => cells.muted(percentText(row.allKeysShare)) },
-    { heading: 'versions', isExtra: true, cell: (row) => cells.muted(versionsText(row)) },
-    { heading: '', cell: (row) => (row.storm ? cells.bad('STORM') : cells.muted('')) },
+    { heading: 'versions', isExtra: true, ifSame: (text) => text, cell: (row) => cells.muted(versionsText(row)) },
+    { heading: '', cell: (row) => (row.storm ? cells.bad('STORM') : null) },
   ];
-  return { ...tableOf('DescribeConfigs by client', rows, columns, cells), prose: false, footers: cells.listFirst(rows) };
+  const footers = rows[0] ? cells.listRequests(rows[0]) : [];
+  return { ...tableOf('DescribeConfigs by client', rows, columns, cells), prose: false, footers };
 }
 
 function softwareText({ software }: ClientRow): string {
@@ -76,34 +96,49 @@ function versionsText({ versions }: ClientRow): string {
 }
 
 /** Requests per minute. Not shown for less than a minute, where the rate would exceed the number of requests actually sent. */
-function rateText({ requests, requestsPerMinute }: ClientRow): string {
-  return requestsPerMinute === null || requestsPerMinute > requests ? '-' : countText(Math.round(requestsPerMinute));
+function rateCell({ requests, requestsPerMinute: rate }: ClientRow, cells: Cells): Cell | null {
+  return rate === null || rate > requests ? null : cells.plain(rate < 1 ? '<1' : countText(Math.round(rate)));
 }
 
 /** Request counts and latency by API, the most frequent first. */
 export function apiTable(rows: readonly ApiRow[], cells: Cells): Table {
-  const frequent = [...rows].sort((one, other) => other.requests - one.requests);
+  const frequent = rows.toSorted((one, other) => other.requests - one.requests);
   const time = (latency: Percentiles | null, which: keyof Percentiles) => cells.muted(latency === null ? '-' : millisText(latency[which]));
+  const unlessAllZero = (heading: string, count: (row: ApiRow) => number | null, style: 'muted' | 'bad'): ColumnOf<ApiRow>[] => {
+    const cell = (value: number | null) => (value ? cells[style](countText(value)) : cells.muted(value ?? '?'));
+    return rows.some(count) ? [{ heading, isNumber: true, cell: (row) => cell(count(row)) }] : [];
+  };
+  const hasWaits = rows.some(({ latencyMs, atBrokerMs }) => latencyMs && atBrokerMs && atBrokerMs.p50 < MAX_BROKER_SHARE * latencyMs.p50);
   const columns: ColumnOf<ApiRow>[] = [
     { heading: 'API', cell: (row) => cells.plain(row.apiName) },
     { heading: 'requests', isNumber: true, cell: (row) => cells.plain(countText(row.requests)) },
+    ...unlessAllZero('errors', failedResponses, 'bad'),
     // Not marked as bad: a client that shuts down doesn't wait for its last requests.
-    { heading: 'no response', isNumber: true, cell: (row) => cells.muted(countText(row.unanswered)) },
-    { heading: 'not captured', isNumber: true, cell: (row) => (row.notCaptured === 0 ? null : cells.muted(countText(row.notCaptured))) },
-    { heading: 'errors', isNumber: true, cell: (row) => errorsCell(row, cells) },
+    ...unlessAllZero('no response', (row) => row.unanswered, 'muted'),
+    ...unlessAllZero('response not captured', (row) => row.notCaptured, 'muted'),
     { heading: 'p50', isNumber: true, cell: (row) => time(row.latencyMs, 'p50') },
     { heading: 'p95', isNumber: true, cell: (row) => time(row.latencyMs, 'p95') },
     { heading: 'p99', ...EXTRA_NUMBER, cell: (row) => time(row.latencyMs, 'p99') },
     { heading: 'max', ...EXTRA_NUMBER, cell: (row) => time(row.latencyMs, 'max') },
-    { heading: 'broker p50', ...EXTRA_NUMBER, cell: (row) => time(row.atBrokerMs, 'p50') },
+    { heading: 'processing p50', ...EXTRA_NUMBER, cell: (row) => (hasWaits ? time(row.atBrokerMs, 'p50') : null) },
     { heading: 'sent', ...EXTRA_NUMBER, cell: (row) => cells.muted(bytesText(row.requestBytes)) },
     { heading: 'received', ...EXTRA_NUMBER, cell: (row) => cells.muted(bytesText(row.responseBytes)) },
   ];
-  return { ...tableOf('Requests and latency', frequent, columns, cells), footers: cells.listFirst(frequent) };
+  const [worst] = rows.filter(failedResponses).sort((one, other) => (failedResponses(other) ?? 0) - (failedResponses(one) ?? 0));
+  return {
+    ...tableOf('Requests and latency', frequent, columns, cells),
+    note: rows.some(({ unanswered }) => unanswered > 0) ? '"no response" includes requests whose client disconnected' : '',
+    footers: worst ? [cells.command(['-f', 'line', '--api', worst.apiName, '--error'], `Errors of ${worst.apiName}: `)] : [],
+  };
 }
 
-function errorsCell({ errors, routineErrors }: ApiRow, cells: Cells): Cell {
-  if (errors === null) return cells.muted('');
-  const count = errors - (routineErrors ?? 0);
-  return count === 0 ? cells.muted(0) : cells.bad(countText(count));
+/** Whether requests of an API failed, often got no response, or were slow although the broker doesn't delay them on purpose. */
+export function isNotableApi(row: ApiRow): boolean {
+  const isSlow = !DELAYED_APIS.has(row.apiKey) && (row.latencyMs?.p95 ?? 0) >= SLOW_MILLIS;
+  return isSlow || Boolean(failedResponses(row)) || row.unanswered > NOTABLE_UNANSWERED_SHARE * row.requests;
+}
+
+/** The responses with an error that is no normal protocol step. Null for an API that isn't decoded. */
+function failedResponses({ errors, routineErrors }: ApiRow): number | null {
+  return errors && errors - (routineErrors ?? 0);
 }

@@ -1,4 +1,5 @@
 import { type OptionWords, withOptions } from '../../base/text/filter-words.ts';
+import { countText } from '../../base/text/quantities.ts';
 import { exactPattern } from '../../contract/exact-pattern.ts';
 import type { PacketRef } from '../../contract/rows.ts';
 import { commandText } from '../shell.ts';
@@ -107,14 +108,11 @@ export class Cells {
     return [this.command(['show', `packet:${row.packet}`], `Details of packet ${row.packet}: `, captures)];
   }
 
-  /** The command that lists the requests that the first row counts. */
-  listFirst([row]: readonly { readonly apiName?: string; readonly clientId?: string | null; readonly pattern?: string }[]): Cell[] {
-    if (row === undefined) return [];
-    const { apiName, clientId, pattern } = row;
-    return this.commandUnlessRedacted(
-      ['-f', 'line', ...(apiName ? ['--api', apiName] : []), ...(clientId ? ['--client-id', pattern ?? exactPattern(clientId)] : [])],
-      'Requests of the first row: ',
-    );
+  /** The command that lists the requests of a client. `pattern` selects all instances of its service. */
+  listRequests({ clientId, pattern }: { readonly clientId: string | null; readonly pattern?: string }, apiName?: string): Cell[] {
+    if (!clientId) return [];
+    const words = ['-f', 'line', ...(apiName ? ['--api', apiName] : []), '--client-id', pattern ?? exactPattern(clientId)];
+    return this.commandUnlessRedacted(words, "The first client's requests: ");
   }
 
   heading(text: string): Cell {
@@ -124,6 +122,11 @@ export class Cells {
   /** A value that may be unknown. Null is shown as `?`. */
   orUnknown(text: string | null, style: Style = this.theme.name): Cell {
     return text === null ? this.muted('?') : { text, style };
+  }
+
+  /** A number that may be unknown. */
+  count(value: number | null): Cell {
+    return this.orUnknown(value === null ? null : countText(value));
   }
 
   clock(time: string | null): Cell {

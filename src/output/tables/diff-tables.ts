@@ -24,7 +24,7 @@ export function showDiff(all: readonly (DifferenceRow | UnseenRow)[], printer: T
 }
 
 function differencesText(rows: readonly DifferenceRow[], printer: TablePrinter, cells: Cells): string {
-  const title = `What differs, last seen on ${cells.times.day()}`;
+  const title = `Config differences, ${cells.times.day()}`;
   if (printer.width === null) {
     return printer.print({
       title,
@@ -54,7 +54,7 @@ function timelineOf(
   cells: Cells,
 ): Cell[] {
   const resource = [...new Set(topics)].map((name) => `${resourceTypeName.toLowerCase()}:${name && exactPattern(name)}`).join();
-  return cells.commandUnlessRedacted(['timeline', '--resource', resource, '--key', exactPattern(key)], 'How the first came about: ');
+  return cells.commandUnlessRedacted(['timeline', '--resource', resource, '--key', exactPattern(key)], 'History of the first key: ');
 }
 
 function nameOf({ resourceTypeName, resourceName, brokers = [resourceName], topics = brokers }: DifferenceRow): string {

@@ -1,23 +1,14 @@
 import { grouped, isNonEmpty, type NonEmpty, sumOf } from '../../base/collections.ts';
-import { bytesText, countText, durationText, many, millisText } from '../../base/text/quantities.ts';
+import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
 import { type ServiceFlowRow, type ServiceTopicRow, SHOWN_FLOWS } from '../../contract/service-rows.ts';
-import type {
-  Deliveries,
-  FlowRow,
-  GroupRow,
-  LagMembers,
-  LagRow,
-  PartitionRow,
-  TopicMembers,
-  TopicRow,
-  TrafficRow,
-} from '../../contract/traffic-rows.ts';
+import type { Deliveries, FlowRow, PartitionRow, TopicMembers, TopicRow, TrafficRow } from '../../contract/traffic-rows.ts';
 import type { Unread } from '../../contract/unread.ts';
-import { unreadTexts } from '../../contract/unread-words.ts';
+import { recordUnreadTexts } from '../../contract/unread-words.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
+import { groupTable, lagTable } from './lag-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
-import { tableOf } from './table-of.ts';
+import { type ColumnOf, tableOf } from './table-of.ts';
 
 /** Row limits for a terminal without --rows. */
 const MAX_TOPICS = 15;
@@ -63,6 +54,7 @@ export function* showAllTraffic(
       flow: () =>
         flowTable(
           grouped(ofType(part, 'flow'), topicText).map((flows) => ({ flows, hidden: [] })),
+          [{ heading: '', cell: ({ flow }) => (flow ? errorsCell(flow, cells) : null) }],
           cells,
         ),
       group: () => groupTable(ofType(part, 'group'), cells),
@@ -98,18 +90,22 @@ export function showTraffic(
 ): string {
   if (rows.length === 0) return printer.text(cells.plain(NOTHING));
   const isWhole = rows[0]?.type === rows.at(-1)?.type;
+  const flows = largestFlowTables(ofType(rows, 'flow'), ofType(rows, 'topic'), leftOut, cells);
+  let hasCommand = Boolean(flows[0].footers?.length);
   const table = <Row extends TrafficRow>(all: Row[], make: (rows: Row[], cells: Cells) => Table, choose: (rows: Row[]) => Row[]): Table => {
     const shown = isWhole ? all : choose(all);
     const type = all[0]?.type ?? 'flow';
     const more = all.length - shown.length + (leftOut[type] ?? 0);
-    return {
-      ...make(shown, cells),
-      footers: more === 0 ? [] : [cells.command(['traffic', '--rows', type], `and ${countText(more)} more: `)],
-    };
+    if (more === 0 || shown.length === 0) return make(shown, cells);
+    // One whole command is enough, since each repeats the capture's path.
+    const label = `and ${countText(more)} more`;
+    const footer = hasCommand ? cells.muted(`${label} with --rows ${type}`) : cells.command(['traffic', '--rows', type], `${label}: `);
+    hasCommand = true;
+    return { ...make(shown, cells), footers: [footer] };
   };
   const first = <Row>(all: Row[]) => all.slice(0, MAX_ROWS);
   const tables = [
-    largestFlowTable(ofType(rows, 'flow'), ofType(rows, 'topic'), leftOut, cells),
+    ...flows,
     table(ofType(rows, 'group'), groupTable, first),
     table(ofType(rows, 'lag'), lagTable, (all) => first(all.filter(({ lag }) => lag))),
     table(ofType(rows, 'partition'), partitionTable, (all) =>
@@ -126,18 +122,17 @@ function headOf(printer: TablePrinter, cells: Cells, unread: readonly Unread[]):
 
 /** Warns that counts may be too low. A request that was not read at all belongs to no flow, so no single row can show that it is missing. */
 export function unreadWarnings(unread: readonly Unread[], cells: Cells): Cell[] {
-  const texts = unreadTexts(unread);
+  const texts = recordUnreadTexts(unread);
   return texts.length === 0 ? [] : [cells.bad(`Counts may be too low. ${texts.join('. ')}.`)];
 }
 
-/** The largest topics with their producers, and the groups with their lag: what `summary` shows. */
-export function shortTrafficTables(topics: readonly TopicRow[], groups: readonly GroupRow[], cells: Cells): Table[] {
-  const written = topics.filter(({ producerCount, bytesConsumed }) => producerCount > 0 || bytesConsumed);
-  const unnamed = written.some(({ topic, topicId }) => topic === topicId)
-    ? [cells.muted('Topics that the capture never names are shown by their ids: kafka-topics --describe lists both.')]
+/** The largest topics with their producers, for `summary`. */
+export function largestTopicTable(topics: readonly TopicRow[], cells: Cells): Table {
+  const used = topics.filter(({ producerCount, bytesConsumed }) => producerCount > 0 || bytesConsumed);
+  const unnamed = used.some(({ topic, topicId }) => topic === topicId)
+    ? [cells.muted('Topics without a name in the capture are shown by id: see kafka-topics --describe.')]
     : [];
-  const footers = [...unnamed, cells.command(['traffic'], 'All traffic: ')];
-  return [{ ...topicTable(written, cells), title: 'Largest topics', footers }, groupTable(groups, cells)];
+  return { ...topicTable(used, cells), title: 'Largest topics', legend: unnamed, footers: [cells.command(['traffic'], 'All traffic: ')] };
 }
 
 /** What the table of flows has of one topic. */
@@ -149,10 +144,10 @@ interface TopicFlows {
 }
 
 /**
- * The largest flows of the largest topics. Some with errors are included whatever their size, so that a client whose requests all fail is
- * not dropped. Followers are shown only if there are no clients.
+ * The largest flows of the largest topics, and their errors. Some with errors are included whatever their size, so that a client whose
+ * requests all fail is not dropped. Followers are shown only if there are no clients.
  */
-function largestFlowTable(all: readonly FlowRow[], topics: readonly TopicRow[], leftOut: LeftOut, cells: Cells): Table {
+function largestFlowTables(all: readonly FlowRow[], topics: readonly TopicRow[], leftOut: LeftOut, cells: Cells): [Table, Table] {
   const clients = all.filter(({ role }) => role !== 'follower');
   const ranks = new Map(topics.map((row, rank) => [topicText(row), rank]));
   const rankOf = (row: FlowRow) => ranks.get(topicText(row)) ?? topics.length;
@@ -172,7 +167,7 @@ function largestFlowTable(all: readonly FlowRow[], topics: readonly TopicRow[], 
   const isFolded = lines.some((row) => instancesOf(row) > 1);
   const footers =
     more > 0 || isFolded ? [cells.command(['traffic', '--rows', 'flow'], more > 0 ? `and ${rest}: ` : 'Each instance: ')] : [];
-  return { ...flowTable(shown, cells, leftOut.flow !== undefined), footers };
+  return [{ ...flowTable(shown, [], cells, leftOut.flow !== undefined), footers }, errorTable(shown, cells)];
 }
 
 /** If not all flows fit, one line is left for the sum of the others. */
@@ -180,9 +175,10 @@ function largestThatFit(flows: readonly FlowRow[]): readonly FlowRow[] {
   return flows.length > SHOWN_FLOWS ? flows.slice(0, SHOWN_FLOWS - 1) : flows;
 }
 
-const count = (value: number | null, cells: Cells) => cells.orUnknown(value === null ? null : countText(value));
 const aborted = ({ recordsAborted }: Pick<FlowRow, 'recordsAborted'>, cells: Cells) =>
   recordsAborted ? cells.notable(countText(recordsAborted)) : null;
+const refused = ({ recordsRefused }: Pick<FlowRow, 'recordsRefused'>, cells: Cells) =>
+  recordsRefused ? cells.bad(countText(recordsRefused)) : null;
 const size = (value: number | null, cells: Cells) => cells.orUnknown(value === null ? null : bytesText(value));
 
 const cluster = ({ clusterId }: TopicMembers, cells: Cells) => (clusterId ? cells.muted(clusterId) : null);
@@ -195,11 +191,11 @@ function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
     [
       { heading: 'topic', cell: (row) => cells.subject(row.topic) },
       { heading: 'cluster', cell: (row) => cluster(row, cells) },
-      { heading: 'records', isNumber: true, cell: (row) => count(row.records, cells) },
-      { heading: 'refused', isNumber: true, cell: (row) => (row.recordsRefused ? cells.bad(countText(row.recordsRefused)) : null) },
+      { heading: 'records', isNumber: true, cell: (row) => cells.count(row.records) },
+      { heading: 'refused', isNumber: true, cell: (row) => refused(row, cells) },
       { heading: 'aborted', isNumber: true, cell: (row) => aborted(row, cells) },
-      { heading: 'in', isNumber: true, cell: (row) => size(row.bytes, cells) },
-      { heading: 'out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
+      { heading: 'bytes in', isNumber: true, cell: (row) => size(row.bytes, cells) },
+      { heading: 'bytes out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
       { heading: 'over time', cell: (row) => cells.good(sparkline(row.bytesOverTime)) },
       {
         heading: 'producers',
@@ -233,13 +229,20 @@ interface FlowLine {
   readonly volume: Pick<FlowRow, 'records' | 'bytes' | 'bytesOverTime'> | undefined;
 }
 
+/** Names the clients of one topic's flows. Those that share an id get their host too. */
+function clientNamer(flows: readonly FlowRow[]): (flow: FlowRow | ServiceFlowRow) => string {
+  const ambiguous = new Set(grouped(flows, ({ role, clientId }) => [role, clientId]).flatMap((same) => (same.length > 1 ? same : [])));
+  return (flow) => ('service' in flow ? flow.service : clientText(flow.clientId) + (ambiguous.has(flow) ? ` at ${flow.client}` : ''));
+}
+
 /** `isPartial`: some flows are neither among `flows` nor among `hidden`. */
 function flowLines({ total, flows, hidden }: TopicFlows, isPartial: boolean): FlowLine[] {
-  const ambiguous = new Set(grouped(flows, ({ role, clientId }) => [role, clientId]).flatMap((same) => (same.length > 1 ? same : [])));
-  const lineOf = (flow: FlowRow | ServiceFlowRow): FlowLine => {
-    const client = 'service' in flow ? flow.service : clientText(flow.clientId) + (ambiguous.has(flow) ? ` at ${flow.client}` : '');
-    return { name: `${directions[flow.role]} ${client}${flow.group === null ? '' : ` (${flow.group})`}`, flow, volume: flow };
-  };
+  const nameOf = clientNamer(flows);
+  const lineOf = (flow: FlowRow): FlowLine => ({
+    name: `${directions[flow.role]} ${nameOf(flow)}${flow.group === null ? '' : ` (${flow.group})`}`,
+    flow,
+    volume: flow,
+  });
   const lines = roles.flatMap((role) => {
     const [own, rest] = [flows, hidden].map((all) => all.filter((flow) => flow.role === role)) as [FlowRow[], FlowRow[]];
     if (rest.length === 0) return own.map(lineOf);
@@ -255,10 +258,11 @@ function flowLines({ total, flows, hidden }: TopicFlows, isPartial: boolean): Fl
   ];
 }
 
-/** Each topic on a line of its own, with its clients below it. */
-function flowTable(topics: readonly TopicFlows[], cells: Cells, isPartial = false): Table {
+/** Each topic on a line of its own, with its clients below it. `more` are further columns. */
+function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLine>[], cells: Cells, isPartial = false): Table {
   const flows = topics.flatMap((topic) => topic.flows);
   const lines = topics.flatMap((topic) => flowLines(topic, isPartial));
+  const isOneHost = topics.every(({ hidden }) => hidden.length === 0) && flows.every((row) => instancesOf(row) === 1);
   const ofFlow =
     (cell: (row: FlowRow) => Cell | null) =>
     ({ flow }: FlowLine) =>
@@ -279,7 +283,8 @@ function flowTable(topics: readonly TopicFlows[], cells: Cells, isPartial = fals
     lines,
     [
       { heading: 'topic, client (group)', cell: (line) => (line.isTopic ? cells.subject(line.name) : cells.plain(line.name)) },
-      { heading: 'records', isNumber: true, cell: ({ volume }) => (volume ? count(volume.records, cells) : null) },
+      { heading: 'records', isNumber: true, cell: ({ volume }) => (volume ? cells.count(volume.records) : null) },
+      { heading: 'refused', isNumber: true, cell: ofFlow((row) => refused(row, cells)) },
       { heading: 'aborted', isNumber: true, cell: ofFlow((row) => aborted(row, cells)) },
       deliveries('again', 'deliveredAgain', 'notable'),
       deliveries('accepted', 'accepted', 'plain'),
@@ -288,27 +293,22 @@ function flowTable(topics: readonly TopicFlows[], cells: Cells, isPartial = fals
       { heading: 'bytes', isNumber: true, cell: ({ volume }) => (volume ? size(volume.bytes, cells) : null) },
       { heading: 'over time', cell: ({ volume }) => (volume ? cells.good(sparkline(volume.bytesOverTime)) : null) },
       extra('transactions', transactionsText),
-      extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)),
+      { ...extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)), ifSame: (acks) => `acks=${acks}` },
       extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
-      extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)),
-      extra('codec', (row) => row.compression),
-      extra('per batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
+      { ...extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)), ...(isOneHost && { ifSame: (host) => `on ${host}` }) },
+      { ...extra('codec', (row) => row.compression), ifSame: (codec) => (codec === 'none' ? 'no compression' : `codec ${codec}`) },
+      extra('records/batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
       extra('principal', (row) => row.principal),
-      { heading: '', cell: ofFlow((row) => errorsCell(row, cells)) },
+      ...more,
     ],
     cells,
   );
-  return withNotes(
-    table,
-    topics.some(({ total }) => total && total.producerCount > 0) && "a topic's line is the total written",
-    flows.some(({ recordsAborted }) => recordsAborted) && 'records include aborted ones, which read_committed consumers drop',
-    flows.some((row) => row.deliveries?.deliveredAgain) && 'again: records that the share group had been given before',
-  );
-}
-
-function withNotes(table: Table, ...notes: readonly (string | false)[]): Table {
-  const note = notes.filter(Boolean).join('; ');
-  return note === '' ? table : { ...table, note };
+  const legend = [
+    flows.some(({ recordsAborted }) => recordsAborted) && '"records" includes the aborted ones, which read_committed consumers drop.',
+    flows.some((row) => row.deliveries?.deliveredAgain) && '"again": records that the share group had been given before.',
+  ].flatMap((text) => (text ? cells.muted(text) : []));
+  const hasTotals = topics.some(({ total }) => total && total.producerCount > 0);
+  return { ...table, note: [hasTotals && "a topic's line sums its producers", table.note].filter(Boolean).join('; '), legend };
 }
 
 function transactionsText({ transactions }: FlowRow): string | null {
@@ -316,28 +316,60 @@ function transactionsText({ transactions }: FlowRow): string | null {
   return transactions && `${countText(committed)} committed${aborted > 0 ? `, ${countText(aborted)} aborted` : ''}`;
 }
 
-/** A flow's errors. They are styled as a failure only if records were refused, and not if retries succeeded. */
-function errorsCell({ recordsRefused, errors, uncounted, deliveries }: FlowRow, cells: Cells): Cell | null {
-  const text = [
-    ...(recordsRefused ? [`${countText(recordsRefused)} refused`] : []),
-    ...(deliveries?.refused ? [`${many(deliveries.refused, 'acknowledgement')} refused`] : []),
-    ...Object.entries(errors).map(([name, times]) => `${name} ×${countText(times)}`),
-    ...(uncounted > 0 ? [`not counted: cut or malformed batches ×${countText(uncounted)}`] : []),
-  ].join(', ');
-  return text === '' ? null : recordsRefused ? cells.bad(text) : cells.notable(text);
+/** What went wrong in a flow, and how often. */
+function errorCounts({ errors, uncounted, deliveries }: FlowRow): [error: string, times: number][] {
+  const others: [string, number][] = [
+    ['acknowledgement refused', deliveries?.refused ?? 0],
+    ['batch not counted: cut or malformed', uncounted],
+  ];
+  return [...Object.entries(errors), ...others.filter(([, times]) => times > 0)];
+}
+
+/** Errors are styled as a failure only if records were refused, and not if retries succeeded. */
+function errorCell({ recordsRefused }: FlowRow, text: string, cells: Cells): Cell {
+  return recordsRefused ? cells.bad(text) : cells.notable(text);
+}
+
+function errorsCell(flow: FlowRow, cells: Cells): Cell | null {
+  const texts = errorCounts(flow).map(([error, times]) => `${error} ×${countText(times)}`);
+  return texts.length === 0 ? null : errorCell(flow, texts.join(', '), cells);
+}
+
+/** One line for each error of each flow, the most frequent first. */
+function errorTable(topics: readonly TopicFlows[], cells: Cells): Table {
+  const lines = topics.flatMap(({ flows }) => {
+    const nameOf = clientNamer(flows);
+    return flows.flatMap((flow) => errorCounts(flow).map(([error, times]) => ({ flow, client: nameOf(flow), error, times })));
+  });
+  const columns: ColumnOf<(typeof lines)[number]>[] = [
+    { heading: 'topic', ifSame: (topic) => `topic ${topic}`, cell: ({ flow }) => cells.subject(topicText(flow)) },
+    { heading: 'client', ifSame: (client) => `client ${client}`, cell: ({ client }) => cells.plain(client) },
+    { heading: 'role', isExtra: true, ifSame: (role) => role, cell: ({ flow }) => cells.muted(flow.role) },
+    { heading: 'error', cell: ({ flow, error }) => errorCell(flow, error, cells) },
+    { heading: 'count', isNumber: true, cell: ({ times }) => cells.count(times) },
+  ];
+  const frequent = lines.sort((one, other) => other.times - one.times).slice(0, MAX_ROWS);
+  const footers = lines.length > MAX_ROWS ? [cells.muted(`and ${countText(lines.length - MAX_ROWS)} more with --rows flow`)] : [];
+  return { ...tableOf('Errors of these clients', frequent, columns, cells), footers };
 }
 
 function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
   const bar = (share: number) => '▇'.repeat(Math.round(share * SHARE_COLUMNS));
-  const table = tableOf(
+  const isReplicated = rows.some(({ bytesReplicated }) => bytesReplicated !== null);
+  return tableOf(
     'Partitions',
     rows,
     [
       { heading: 'partition', cell: (row) => cells.subject(`${row.topic}-${row.partition}`) },
       { heading: 'cluster', cell: (row) => cluster(row, cells) },
-      { heading: 'leader', isNumber: true, cell: (row) => cells.muted(row.leader === -1 ? 'none' : (row.leader ?? '?')) },
-      { heading: 'records', isNumber: true, cell: (row) => count(row.recordsProduced, cells) },
-      { heading: 'refused', isNumber: true, cell: (row) => (row.recordsRefused ? cells.bad(countText(row.recordsRefused)) : null) },
+      {
+        heading: 'leader',
+        isNumber: true,
+        ifSame: (id) => `leader ${id === '?' ? 'unknown' : id}`,
+        cell: (row) => cells.muted(row.leader === -1 ? 'none' : (row.leader ?? '?')),
+      },
+      { heading: 'records', isNumber: true, cell: (row) => cells.count(row.recordsProduced) },
+      { heading: 'refused', isNumber: true, cell: (row) => refused(row, cells) },
       { heading: 'lost', isNumber: true, cell: (row) => (row.recordsLost ? cells.bad(countText(row.recordsLost)) : null) },
       {
         heading: 'unconfirmed',
@@ -345,115 +377,19 @@ function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
         cell: (row) => (row.recordsUnconfirmed ? cells.notable(countText(row.recordsUnconfirmed)) : null),
       },
       { heading: 'aborted', isNumber: true, cell: (row) => aborted(row, cells) },
-      { heading: 'share', isNumber: true, cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)) },
+      { heading: 'of topic', isNumber: true, cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)) },
       { heading: '', isExtra: true, cell: ({ share }) => (share === null ? null : cells.good(bar(share))) },
       // Only acknowledged bytes are counted, so with acks=0 they are unknown.
       {
-        heading: 'in',
+        heading: 'bytes in',
         isNumber: true,
         isExtra: true,
         cell: (row) => size(row.recordsUnconfirmed && !row.recordsProduced ? null : row.bytesProduced, cells),
       },
-      { heading: 'out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
-      { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => count(row.highWatermark, cells) },
-      { heading: 'replicated', isNumber: true, isExtra: true, cell: (row) => size(row.bytesReplicated, cells) },
+      { heading: 'bytes out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
+      { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => cells.count(row.highWatermark) },
+      { heading: 'replicated', isNumber: true, isExtra: true, cell: (row) => (isReplicated ? size(row.bytesReplicated, cells) : null) },
     ],
     cells,
   );
-  return { ...table, note: "share of the topic's records in this capture" };
-}
-
-export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
-  const table = tableOf(
-    'Consumer lag',
-    rows,
-    [
-      { heading: 'group', cell: (row) => cells.subject(row.group) },
-      { heading: 'topic', cell: (row) => cells.plain(row.topic) },
-      { heading: 'cluster', cell: (row) => cluster(row, cells) },
-      { heading: 'at first', isNumber: true, isExtra: true, cell: (row) => count(row.firstLag, cells) },
-      { heading: 'lag', isNumber: true, cell: (row) => lagCell(row, isPartial(row), cells) },
-      { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
-      ...lastKnownColumns<GroupRow>(cells),
-      { heading: 'subscribers', cell: (row) => (row.isUnsubscribed ? cells.notable('none') : null) },
-      {
-        heading: 'committed earlier',
-        cell: (row) => (row.resumedAfter ? cells.notable(`all ${countText(row.resumedAfter)} offsets`) : null),
-      },
-      { heading: 'over time', cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)) },
-      {
-        heading: 'partitions',
-        isExtra: true,
-        cell: (row) => (isPartial(row) ? cells.muted(`${row.partitionsKnown} of ${row.partitions}`) : null),
-      },
-    ],
-    cells,
-  );
-  const lacksOffsets = rows.some((row) => isPartial(row) && !row.isShareGroup);
-  return withNotes(
-    table,
-    lacksOffsets && '≥ and ?: the capture lacks the offsets of some partitions',
-    rows.some(({ isUnsubscribed }) => isUnsubscribed) && 'none: no member subscribes to the topic, but the group keeps its old offsets',
-    rows.some(({ resumedAfter }) => resumedAfter) &&
-      'committed earlier: this group started during the capture, and resumed from its earlier commits, so auto.offset.reset did not apply. ' +
-        'The commits equal the log ends, so it had nothing to read',
-    ...lastKnownNotes(rows),
-  );
-}
-
-function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {
-  return partitionsKnown < partitions;
-}
-
-function lagTable(rows: readonly LagRow[], cells: Cells): Table {
-  const table = tableOf(
-    'Lag by partition',
-    rows,
-    [
-      { heading: 'group', cell: (row) => cells.subject(row.group) },
-      { heading: 'partition', cell: (row) => cells.plain(`${row.topic}-${row.partition}`) },
-      { heading: 'lag', isNumber: true, cell: (row) => lagCell(row, false, cells) },
-      { heading: 'markers', isNumber: true, cell: (row) => (row.markers ? count(row.markers, cells) : null) },
-      { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
-      ...lastKnownColumns<LagRow>(cells),
-      { heading: 'committed', isNumber: true, isExtra: true, cell: (row) => count(row.committed, cells) },
-      { heading: 'seen', isExtra: true, cell: (row) => cells.clock(row.committedTime) },
-      { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => count(row.highWatermark, cells) },
-      { heading: 'seen', isExtra: true, cell: (row) => cells.clock(row.highWatermarkTime) },
-    ],
-    cells,
-  );
-  return withNotes(table, ...lastKnownNotes(rows), rows.some(({ isShareGroup }) => isShareGroup) && 'committed is its start offset');
-}
-
-function knownLag({ lag, lastKnown }: LagMembers): number | null {
-  return lastKnown?.lag ?? lag;
-}
-
-function lagCell(row: LagMembers, isLowerBound: boolean, cells: Cells): Cell {
-  const lag = knownLag(row);
-  return lag !== null && isLowerBound ? cells.plain(`≥${countText(lag)}`) : count(lag, cells);
-}
-
-/** When the lag was last known, and the records that arrived after that. */
-function lastKnownColumns<Row extends LagMembers>(cells: Cells) {
-  const since = (row: LagMembers) => (row.lag ?? 0) - (knownLag(row) ?? 0);
-  return [
-    { heading: 'as of', cell: ({ lastKnown }: Row) => lastKnown && cells.clock(lastKnown.time) },
-    { heading: 'written since', isNumber: true, cell: (row: Row) => (since(row) > 0 ? count(since(row), cells) : null) },
-  ];
-}
-
-function lastKnownNotes(rows: readonly LagMembers[]): (string | false)[] {
-  return [
-    rows.some(({ lastKnown, isShareGroup }) => lastKnown && !isShareGroup) && 'commits after "as of" are not visible in this capture',
-    rows.some(({ isShareGroup }) => isShareGroup) && "a share group's lag is as the broker reported it",
-  ];
-}
-
-function behindCell(row: LagMembers, cells: Cells): Cell {
-  const [lag, { lagSeconds, lagSecondsAtLeast: seconds }] = [knownLag(row), row];
-  if (lag === 0 || seconds === null) return cells.muted(lag === 0 ? '-' : '?');
-  const text = durationText(seconds * 1000);
-  return cells.plain(lagSeconds === null ? `>${text}` : text);
 }

@@ -4,7 +4,8 @@ import type { FindingRow } from '../../contract/rows.ts';
 import type { FlowRow, GroupRow } from '../../contract/traffic-rows.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
-import { clientText, groupTable, unreadWarnings } from './flow-tables.ts';
+import { clientText, unreadWarnings } from './flow-tables.ts';
+import { groupTable } from './lag-tables.ts';
 import type { Table, TablePrinter } from './table.ts';
 import { tableOf } from './table-of.ts';
 

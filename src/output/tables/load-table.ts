@@ -8,11 +8,9 @@ export function loadTable(rows: readonly LoadRow[], cells: Cells): Table {
   const columns: ColumnOf<LoadRow>[] = [
     { heading: 'load', cell: (row) => cells.plain(measureNames[row.measure]) },
     { heading: 'share', isNumber: true, cell: (row) => cells.plain(shareText(row)) },
-    { heading: 'amount', isNumber: true, cell: (row) => cells.plain(amountText(row.measure, row.amount)) },
+    { heading: 'amount', isNumber: true, isExtra: true, cell: (row) => cells.plain(amountText(row.measure, row.amount)) },
     { heading: 'API', cell: ({ apiName }) => (apiName === null ? null : cells.plain(apiName)) },
     { heading: 'service', cell: (row) => cells.subject(row.service) },
   ];
-  // A pseudonym can't be given as a client id.
-  const footers = cells.isRedacted ? [] : [cells.exactCommand(['describe', '--client-id', 'ID'], "A service's page: ")];
-  return { ...tableOf(LOAD_TITLE, rows, columns, cells), note: loadNote(rows), footers };
+  return { ...tableOf(LOAD_TITLE, rows, columns, cells), note: loadNote(rows) };
 }

@@ -23,7 +23,8 @@ export class MarkdownPrinter extends TablePrinter {
       ...rows.map((row) => row.map(({ text }) => inline({ text }))),
     ];
     const isShown = (_: string, index: number) => this.extras === 'kept' || !columns[index]?.isExtra;
-    return this.heading(table) + lines.map((cells) => `| ${cells.filter(isShown).join(' | ')} |\n`).join('');
+    const legend = (table.legend ?? []).map((sentence) => this.indented(sentence));
+    return [this.heading(table), ...lines.map((cells) => `| ${cells.filter(isShown).join(' | ')} |\n`), ...legend].join('');
   }
 
   override heading({ title, note }: Pick<Table, 'title' | 'note'>): string {

@@ -16,15 +16,16 @@ export function needsPathTable(rows: readonly PathRow[]): boolean {
   return unreadMinusReadBytes > 0 || rows.some(({ faults }) => faults.length > 0);
 }
 
-/** A one-line summary of a network without faults. Empty if packet loss can't be measured on any path. */
-export function networkLine(all: readonly PathRow[], cells: Cells): Cell[] {
+/** A one-line summary of a network without faults. Empty if packet loss can't be measured on any path. `hasGaps`: the capture lacks TCP data. */
+export function networkLine(all: readonly PathRow[], hasGaps: boolean, cells: Cells): Cell[] {
   const rows = all.filter(isLossMeasured);
   if (rows.length === 0) return [];
   const trips = rows.flatMap(({ rttMs }) => rttMs ?? []).sort((one, other) => one - other);
   const range = [...new Set([...trips.slice(0, 1), ...trips.slice(-1)].map(millisText))].join(' to ');
   const lost = sumOf(rows, (row) => both(row, 'lost'));
   const segments = sumOf(rows, (row) => both(row, 'segments'));
-  const loss = lost === 0 ? 'no packet loss seen' : `${countText(lost)} of ${many(segments, 'segment')} lost`;
+  const noLoss = hasGaps ? 'no sign that it lost the packets that the capture lacks' : 'no packet loss seen';
+  const loss = lost === 0 ? noLoss : `${countText(lost)} of ${many(segments, 'segment')} lost`;
   const [mtu] = rows.flatMap(({ pathMtu }) => pathMtu ?? []).sort((one, other) => one - other);
   const leastMtu = mtu === undefined ? '' : `, path MTU ${mtu} by ICMP`;
   return [cells.plain(`Network: ${many(rows.length, 'path')}, ${range && `round trip ${range}, `}${loss}${leastMtu}`)];
@@ -40,7 +41,7 @@ export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
     rows,
     [
       { heading: 'client', cell: (row) => cells.subject(row.client) },
-      { heading: 'server', cell: (row) => cells.plain(row.server) },
+      { heading: 'server', ifSame: (server) => `to server ${server}`, cell: (row) => cells.plain(row.server) },
       { heading: 'RTT', isNumber: true, cell: ({ rttMs }) => (rttMs === null ? cells.muted('?') : cells.plain(millisText(rttMs))) },
       { heading: 'lost', isNumber: true, cell: (row) => lossCell(row, cells) },
       {

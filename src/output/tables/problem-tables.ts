@@ -10,12 +10,12 @@ import type { Cell, Table } from './table.ts';
 import { type ColumnOf, tableOf } from './table-of.ts';
 
 const TIMES = { heading: 'count', isNumber: true };
-const FIRST_PACKET = { heading: 'first packet', isNumber: true };
+const FIRST_PACKET = { heading: 'first packet', isNumber: true, isExtra: true };
 
 /** The errors and failed connection attempts that no finding reports. */
-export function failureTable(rows: readonly FailureRow[], cells: Cells): Table {
+export function failureTable(rows: readonly FailureRow[], hasFindings: boolean, cells: Cells): Table {
   return {
-    title: OTHER_FAILURES,
+    title: hasFindings ? OTHER_FAILURES : 'Failed requests and connections',
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
     footers: cells.showFirst(rows.filter(({ errorName }) => errorName !== null)),
@@ -27,7 +27,7 @@ export function failureTable(rows: readonly FailureRow[], cells: Cells): Table {
 export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
   const columns: ColumnOf<RefusalRow>[] = [
     { ...TIMES, cell: (row) => timesCell(row.count, cells) },
-    { heading: 'client', cell: (row) => cells.plain(senderText({ ...row, client: row.address })) },
+    { heading: 'client', ifSame: (client) => `client ${client}`, cell: (row) => cells.plain(senderText({ ...row, client: row.address })) },
     { heading: 'resource', cell: (row) => cells.subject(resourceText(row.resourceTypeName, row.resourceName)) },
     { ...FIRST_PACKET, cell: (row) => cells.packet(row) },
     { heading: 'address', isExtra: true, cell: (row) => cells.muted(row.address) },
@@ -68,7 +68,7 @@ export function belowKafka4Table(rows: readonly BelowKafka4Row[], cells: Cells):
   return {
     title: 'Too old for Kafka 4',
     columns: [{ heading: 'requests', isNumber: true }, ...['client', 'request', 'Kafka 4 needs'].map((heading) => ({ heading }))],
-    footers: cells.listFirst(rows),
+    footers: rows[0] ? cells.listRequests(rows[0], rows[0].apiName) : [],
     rows: rows.map(({ requests, clientId, apiName, apiVersion, minimum }) => [
       cells.plain(countText(requests)),
       cells.orUnknown(clientId),

@@ -1,15 +1,12 @@
-import { sumOf } from '../../base/collections.ts';
-import { countText, many, plural } from '../../base/text/quantities.ts';
+import { countText, many } from '../../base/text/quantities.ts';
 import { exactPattern } from '../../contract/exact-pattern.ts';
 import type { ProfileRow } from '../../contract/profile-row.ts';
 import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../contract/profile-words.ts';
-import type { SummaryRow } from '../../contract/rows.ts';
-import { clauses } from '../../phrases/words.ts';
 import type { Cells } from './cells.ts';
 import type { ProfileSample } from './profile-sample.ts';
 import type { TablePrinter } from './table.ts';
 
-/** Lines available for profiles. With the heading of `summary` above and two commands below, they fit a terminal of 24 lines. */
+/** Lines available for profiles. With the heading of `summary` above and a command below, they fit a terminal of 24 lines. */
 const SCREEN_LINES = 11;
 const MAX_RARE_PROFILES = 2;
 
@@ -36,24 +33,21 @@ export function allProfiles(rows: readonly ProfileRow[], printer: TablePrinter, 
   return printer.text(cells.heading(headingOf('Clients', cells))) + blocks.join(printer.width === null ? '' : '\n');
 }
 
-/** For a summary without problems: as many unusual clients as fit on a screen, and a count of the others. */
+/** For a summary without problems: as many unusual clients as fit on a screen, and a count of the other unusual ones. */
 export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, cells: Cells): string {
-  if (sample.clients === 0) return '';
   const candidates = sample.candidates();
-  const blocks = blocksThatFit(candidates, printer, cells);
   const [first] = candidates;
-  const choice = first && (first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client]);
-  const [trace = cells.command(['trace'], 'Step by step: ')] = choice
-    ? cells.commandUnlessRedacted(['trace', ...choice], 'Step by step: ')
-    : [];
-  const rest = restText(sample.clients - blocks.length, Math.max(0, sample.unusualClients - blocks.length), blocks.length > 0);
-  // A pseudonym can't be given as a client id.
-  const page = cells.isRedacted
-    ? cells.command(['summary', '--rows', 'profile'], `${rest}All profiles: `)
-    : cells.exactCommand(['describe', '--client-id', 'ID'], `${rest}A client's page: `);
-  const footers = [page, trace].map((cell) => printer.text(cell));
-  const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
-  return heading + blocks.join('') + footers.join('');
+  if (first === undefined) return '';
+  const blocks = blocksThatFit(candidates, printer, cells);
+  const choice = first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client];
+  const unusual = sample.unusualClients - blocks.length;
+  const rest = `and ${many(sample.clients - blocks.length, 'more client')}${unusual > 0 ? `, ${countText(unusual)} of them unusual` : ''}`;
+  const footers = [
+    ...(sample.clients > blocks.length ? [cells.muted(rest)] : []),
+    ...cells.commandUnlessRedacted(['trace', ...choice], 'Step by step: '),
+  ];
+  const heading = headingOf(sample.clients > 1 && sample.unusualClients > 0 ? 'Clients, unusual ones first' : 'Clients', cells);
+  return [printer.text(cells.heading(heading)), ...blocks, ...footers.map((cell) => printer.indented(cell))].join('');
 }
 
 /** For a summary of many clients without problems: the titles of the few that differ from all others. */
@@ -79,37 +73,6 @@ function blocksThatFit(rows: readonly ProfileRow[], printer: TablePrinter, cells
   return blocks;
 }
 
-/** How many requests, topics, groups and network paths were checked for findings. Empty if there were none. */
-export function checkedText(rows: readonly SummaryRow[]): string {
-  const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
-  const totals = rows.find((row) => row.type === 'capture');
-  // The totals count what has traffic or commits, but the tables may also name new topics, and groups that only rebalanced.
-  const named = (names: readonly string[]) => new Set(names).size;
-  const topics = Math.max(
-    totals?.topics ?? 0,
-    named(rows.flatMap((row) => (row.type === 'topic' || row.type === 'created' ? row.topic : []))),
-  );
-  const groups = Math.max(
-    totals?.groups ?? 0,
-    named(rows.flatMap((row) => (row.type === 'group' || row.type === 'rebalance' ? row.group : []))),
-  );
-  const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
-  const counted = (count: number, noun: string) => count > 0 && many(count, noun);
-  return clauses(
-    counted(requests, 'request'),
-    counted(topics, 'topic'),
-    counted(groups, 'group'),
-    counted(measuredPaths.length, 'network path'),
-  );
-}
-
 function headingOf(title: string, cells: Cells): string {
   return cells.isFiltered ? `${title} (over the whole capture)` : title;
-}
-
-/** Counts the clients that aren't shown. It gives no verdict on them: a client can have a problem without any unusual trait. */
-function restText(clients: number, unusual: number, isMore: boolean): string {
-  if (clients === 0) return '';
-  const count = `${countText(clients)} ${isMore ? 'more ' : ''}${plural(clients, 'client')}`;
-  return unusual === 0 || unusual === clients ? `${count}. ` : `${count}, ${countText(unusual)} of them unusual. `;
 }

@@ -1,4 +1,4 @@
-import { countText, durationText } from '../../base/text/quantities.ts';
+import { countText, durationText, many } from '../../base/text/quantities.ts';
 import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
 import type { Cells } from './cells.ts';
 import type { Table } from './table.ts';
@@ -15,7 +15,7 @@ export function rebalanceTable(rows: readonly RebalanceRow[], cells: Cells): Tab
     rows.slice(-MAX_REBALANCES),
     [
       { heading: 'time', cell: (row) => cells.clock(row.firstTime) },
-      { heading: 'group', cell: (row) => cells.subject(row.group) },
+      { heading: 'group', ifSame: (group) => `group ${group}`, cell: (row) => cells.subject(row.group) },
       { heading: 'generation', isNumber: true, isExtra: true, cell: (row) => cells.plain(row.generation ?? 'pending') },
       { heading: 'members', isNumber: true, cell: (row) => cells.plain(countMembers(row)) },
       { heading: 'took', isNumber: true, cell: (row) => cells.plain(elapsedText(row)) },
@@ -23,7 +23,7 @@ export function rebalanceTable(rows: readonly RebalanceRow[], cells: Cells): Tab
     ],
     cells,
   );
-  const footers = [cells.command(['summary', '--rows', 'rebalance'], 'Who got what: ')];
+  const footers = [cells.command(['summary', '--rows', 'rebalance'], 'Members and their partitions: ')];
   return { ...table, footers, ...(rows.length > MAX_REBALANCES && { note: `the latest ${MAX_REBALANCES} of ${countText(rows.length)}` }) };
 }
 
@@ -38,8 +38,8 @@ export function rebalanceMembersTable(row: RebalanceRow, cells: Cells): Table {
       { heading: 'member', cell: (member) => cells.subject(nameOf(member)) },
       { heading: 'connection', isExtra: true, cell: ({ client }) => (client ? cells.muted(client) : null) },
       { heading: 'subscribes to', cell: (member) => text(subscriptionText(member)) },
-      { heading: 'offers', isExtra: true, cell: ({ assignors }) => text(assignors?.join(', ')) },
-      { heading: 'got', cell: ({ assignment }) => text(assignment && assignmentText(assignment)) },
+      { heading: 'assignors', isExtra: true, cell: ({ assignors }) => text(assignors?.join(', ')) },
+      { heading: 'assignment', cell: ({ assignment }) => text(assignment && assignmentText(assignment)) },
       {
         heading: '',
         cell: (member) => cells[member.outcome === 'absent' || member.synced === false ? 'bad' : 'plain'](participationText(member)),
@@ -64,7 +64,7 @@ function elapsedText({ durationMs, generation }: RebalanceRow): string {
 function changesText({ members }: RebalanceRow): string {
   const clause = (words: string, holds: (member: RebalanceMember) => boolean) => {
     const [first, ...others] = members.filter(holds);
-    return first === undefined ? [] : `${others.length === 0 ? nameOf(first) : countText(others.length + 1)} ${words}`;
+    return first === undefined ? [] : `${others.length === 0 ? nameOf(first) : many(others.length + 1, 'member')} ${words}`;
   };
   return [
     clause('joined', ({ outcome }) => outcome === 'joined'),

@@ -13,6 +13,8 @@ export interface Sender {
 /** For table cells: `terraform (User:ops)`. The anonymous principal is omitted, and the address replaces a missing client id. */
 export function senderText({ principal, clientId, client }: Sender): string {
   const id = clientId || client;
+  // Between brokers and controllers, the client id is the node id.
+  if (/^\d+$/.test(id)) return `${id} (probably a broker${principal === null || principal === ANONYMOUS ? '' : `, ${principal}`})`;
   return principal === ANONYMOUS ? id : `${id} (${principal ?? 'user unknown'})`;
 }
 

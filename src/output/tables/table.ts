@@ -27,8 +27,10 @@ export class TablePrinter {
   }
 
   /** The table as text with a line break at its end; empty where it has no rows. */
-  print(table: Table): string {
-    if (table.rows.length === 0) return '';
+  print(given: Table): string {
+    if (given.rows.length === 0) return '';
+    // In a pipe, each line must be complete for grep.
+    const table = this.width === null ? given : withoutSameColumns(given);
     const layout = layoutOf(table, this.width, this.extras === 'kept');
     const { columns, rows, below } = layout;
     const lines = this.#titleLines(table);
@@ -42,6 +44,7 @@ export class TablePrinter {
       if (below === null) return;
       for (const paragraph of below.cells[index] ?? []) if (paragraph.text !== '') addText(lines, paragraph, below.indent, below.width);
     });
+    for (const sentence of table.legend ?? []) lines.push(this.indented(sentence).trimEnd());
     const omitted = this.extras === 'named' ? layout.omitted.flatMap(({ heading }) => heading || []) : [];
     const hints = omitted.length > 0 ? [{ text: `More columns with --full: ${omitted.join(', ')}`, style: this.#theme.about }] : [];
     if (this.width !== null) for (const footer of [...hints, ...(table.footers ?? [])]) addText(lines, footer, INDENT, this.width - INDENT);
@@ -72,7 +75,7 @@ export class TablePrinter {
     const indent = INDENT + (depth + 1) * (1 + GAP);
     const width = (this.width ?? Number.POSITIVE_INFINITY) - indent;
     const lines = paragraphs.flatMap((cell) =>
-      linesOf({ ...cell, text: safeText(cell.text) }, width).map((line) => paint(cell.style, line)),
+      linesOf({ ...cell, text: safeText(cell.text) }, width).map((line, at) => paint(cell.style, at === 0 ? line.trimEnd() : line.trim())),
     );
     const between = this.width === null ? ' '.repeat(GAP) : `\n${' '.repeat(indent)}`;
     return `${' '.repeat(indent - 1 - GAP)}${paint(mark.style, mark.text)}${' '.repeat(GAP)}${lines.join(between)}\n`;
@@ -88,6 +91,23 @@ export class TablePrinter {
     if (columnsOf(beside) <= left) return [`${lines[0]}${' '.repeat(GAP)}${paint(about, unwrapped(beside))}`];
     return [...lines, ...wrapText(beside, width - INDENT).map((line) => ' '.repeat(INDENT) + paint(about, line))];
   }
+}
+
+/** Applies `ifSame` of each column. */
+function withoutSameColumns(table: Table): Table {
+  const words = table.columns.map(({ ifSame }, index) => {
+    const [first = '', ...others] = table.rows.flatMap((row) => row[index]?.text || []);
+    return others.length > 0 && others.every((text) => text === first) ? ifSame?.(first) : undefined;
+  });
+  const same = words.filter(Boolean).join(', ');
+  const isKept = (_: unknown, index: number) => words[index] === undefined;
+  return {
+    ...table,
+    note: [same && `all rows: ${same}`, table.note].filter(Boolean).join('; '),
+    columns: table.columns.filter(isKept),
+    prose: words.at(-1) === undefined && (table.prose ?? false),
+    rows: table.rows.map((row) => row.filter(isKept)),
+  };
 }
 
 function addText(lines: string[], cell: Cell, indent: number, width: number): void {

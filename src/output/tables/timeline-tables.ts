@@ -290,7 +290,8 @@ function unrequestedText(row: HistoryRow, cells: Cells): string {
   const between = `between ${cells.times.clock(row.notBefore)} and ${cells.times.clock(row.notAfter)}`;
   if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
   const when = row.evidence.includes('metadata-log') ? IN_LOG : between;
-  return `${row.isOfNewTopic ? `the topic was created${isInitial(row) ? '' : ' again'}` : 'nobody in this capture'}, ${when}`;
+  if (row.isOfNewTopic) return `the topic was created${isInitial(row) ? '' : ' again'}, ${when}`;
+  return `changed by a request that is not in the capture, ${when}`;
 }
 
 function actionText({ apiName, op, value }: CauseMembers, config: string, row: HistoryRow): string {

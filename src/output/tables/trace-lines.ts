@@ -42,7 +42,8 @@ export function* traceLines(
   const names = clientNames(steps);
   const brokers = brokersText(steps);
   const hasOneBroker = steps.every((step) => step.brokers.length === 1 && step.brokers[0] === first.brokers[0]);
-  const who = names.size > 1 ? many(names.size, 'client') : `${first.clientId || 'client'} at ${clientHost(first)}`;
+  const who =
+    names.size > 1 ? many(names.size, 'client') : `${first.clientId ? names.get(clientKey(first)) : 'client'} at ${clientHost(first)}`;
   const title = `${who} → ${brokers}, ${times.day()}`;
   const textOf = (step: StepRow) => (hasOneBroker ? step.text : `${step.text} [${brokersText([step])}]`);
   if (isMarkdown) {

@@ -9,18 +9,19 @@ import type { AlterationRow, ChangeMembers, CreatedRow, TopicDeletion } from '..
 import type { Cells } from './cells.ts';
 import { NAMED_DELETES } from './config-history.ts';
 import { actorText, listText, senderText } from './row-words.ts';
-import type { Cell, Table } from './table.ts';
+import type { Cell, Column, Table } from './table.ts';
 
 /** AlterConfigs resets all keys that the request doesn't name. */
 const ALTER_CONFIGS = 33;
-const COLUMNS = [{ heading: 'time' }, { heading: 'packet', isNumber: true }];
+const COLUMNS = [{ heading: 'time' }, { heading: 'packet', isNumber: true, isExtra: true }];
+const BY: Column = { heading: 'by', ifSame: (sender) => `by ${sender}` };
 
 /** Who changed configs, tried to, or was refused. A sender's writes that changed nothing are one line. */
 export function alterationTable(rows: readonly AlterationRow[], cells: Cells): Table {
   const lines = indexed(rows, (row) => (row.changedNothing ? `${hostOf(row.client)} ${senderText(row)}` : row));
   return {
     title: 'Config changes',
-    columns: [...COLUMNS, ...['resource', 'by', 'change'].map((heading) => ({ heading }))],
+    columns: [...COLUMNS, { heading: 'resource', ifSame: (resource) => resource }, BY, { heading: 'change' }],
     prose: true,
     footers: cells.showFirst(rows),
     rows: Array.from(lines.values(), (line) => {
@@ -28,7 +29,7 @@ export function alterationTable(rows: readonly AlterationRow[], cells: Cells): T
       const count = unique(line, ({ capture, packet }) => `${packet} ${capture}`).length;
       const repeats = count === 1 ? '' : `, ${count} times until ${cells.times.clock(line.at(-1)?.time ?? null)}`;
       const effect = line.some(isReload) ? 'reloads the file' : 'changed nothing';
-      const others = row.changedNothing ? `${effect}${repeats}: ` : row.apiKey === ALTER_CONFIGS ? 'all others reset, ' : '';
+      const others = row.changedNothing ? `${effect}${repeats}: ` : row.apiKey === ALTER_CONFIGS ? 'all other keys reset, ' : '';
       return [
         ...writeCells(row, listText(unique(line, (each) => resourceText(each.resourceTypeName, each.resourceName))), cells),
         outcomeCell(row, others + changesText(line), cells, others !== '' && !row.changedNothing),
@@ -59,7 +60,7 @@ export function deletionText(deleted: TopicDeletion, cells: Cells): string {
 export function createdTable(title: string, rows: readonly CreatedRow[], cells: Cells): Table {
   return {
     title,
-    columns: [...COLUMNS, ...['topic', 'by', 'asked for'].map((heading) => ({ heading }))],
+    columns: [...COLUMNS, { heading: 'topic' }, BY, { heading: 'asked for' }],
     prose: true,
     footers: cells.showFirst(rows),
     rows: rows.map((row) => {

@@ -61,7 +61,6 @@ test('many findings fit one screen, which has every root problem', async (t) => 
   const problems = (await findingsIn(file)).filter(({ severity }) => severity === 'problem');
   t.is(text.match(/✖/g)?.length, problems.length);
   t.true(text.split('\n').length <= 52, text);
-  t.regex(text, /All findings: kafka-dissect summary --full/);
 });
 
 test('beside a problem, notices are cut to their titles before its symptoms are', async (t) => {
@@ -70,13 +69,13 @@ test('beside a problem, notices are cut to their titles before its symptoms are'
   );
   const text = await screen([monitor, ...producers, ...changes], 'summary');
   t.regex(text, /Records of clients cart-\*/);
-  t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n\n +All findings/);
+  t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n/);
 });
 
 test('a later cause loses its commands before its text', async (t) => {
   const text = await screen('test/data/findings/frozen-after-a-reassignment.pcap.gz', 'summary');
   t.notRegex(text, /✖ .* {2}\d\d:\d\d:\d\d/);
-  t.regex(text, /All findings: /);
+  t.deepEqual([text.match(/✖/g)?.length, text.match(/Details: /g)?.length], [3, 2]);
 });
 
 test('the title of a stall names the one member that owns all its partitions', async (t) => {

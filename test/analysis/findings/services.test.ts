@@ -86,7 +86,7 @@ test('summary adds up the DescribeConfigs requests of a service', async (t) => {
   };
   const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(...pods(() => describes)))]);
   t.regex(stdout, /DescribeConfigs by client\n.*\n +cart-\* \(6 pods\) .* several +6 /);
-  t.regex(cells.listFirst([{ clientId: podId(0), pattern: 'cart-*' }])[0]?.text ?? '', /--client-id\s+"cart-\*"/);
+  t.regex(cells.listRequests({ clientId: podId(0), pattern: 'cart-*' })[0]?.text ?? '', /--client-id\s+"cart-\*"/);
 });
 
 test('rows for scripts keep exact ids', async (t) => {

@@ -6,7 +6,7 @@ import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../la
 import { batch, produce } from '../traffic-lab.ts';
 
 const [NOT_LEADER, TOO_LARGE, NOT_ENOUGH_REPLICAS, UNKNOWN_MEMBER, REBALANCING, OUT_OF_ORDER, INVALID_RECORD] = [6, 10, 19, 25, 27, 45, 87];
-const HEADING = 'Failures that no finding covers';
+const HEADING = 'Failed requests and connections';
 const AT_BROKER_2 = { server: '10.0.0.2:9092' };
 
 const write = (at: number, errorCode = 0, valueBytes = 10) =>
@@ -79,7 +79,7 @@ for (const [about, connections] of unlisted) {
   test(`the failures of summary leave out ${about}`, async (t) => {
     const text = await summaryOf(t, connections);
     t.regex(text, /No fault check matched|What stands out/);
-    t.false(text.includes(HEADING));
+    t.notRegex(text, new RegExp(HEADING, 'i'));
   });
 }
 

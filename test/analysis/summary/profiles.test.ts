@@ -214,7 +214,7 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'a member that restarts without leaving': [
     [closed(app(1, joined(0), read(1, 0), committed(2))), app(2, joined(5, 'member-2'), read(6, 10))],
     ['closed-without-leaving', 'restarted'],
-    /Started twice; disconnected once without leaving its group\./,
+    /Restarted once; disconnected once without leaving its group\./,
   ],
   'a static member that stays in its group': [
     [closed(app(1, changed(join(0, 1), { groupInstanceId: 'pod-0' }), read(1, 0), committed(2)))],
@@ -224,7 +224,7 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'a member that reads everything again after a restart': [
     [closed(app(1, joined(0), read(1, 0), leave(2))), app(2, joined(5, 'member-2'), read(6, 0), read(7, 10))],
     ['no-commit', 'read-again', 'restarted'],
-    /30 records .*, 10 of them read before; never committed.*Started twice/,
+    /30 records .*, 10 of them read before; never committed.*Restarted once/,
   ],
   'a consumer that seeks back': [[app(1, read(1, 0), read(2, 10), read(3, 0))], ['read-again'], /30 records .*, 10 of them read before/],
   'a consumer that seeks back in a fetch session from before the capture': [
@@ -235,13 +235,13 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'a consumer that goes on after a restart': [
     [closed(app(1, brokers(0), read(1, 0))), app(2, brokers(5), read(6, 10))],
     ['restarted'],
-    /Started twice/,
+    /Restarted once/,
     /read before/,
   ],
   'a client that knew its broker, and then started again': [
     [closed(app(1, write(1))), app(2, brokers(5), write(6))],
     ['restarted'],
-    /Started again once/,
+    /Restarted once/,
   ],
   'an application that uses admin clients while it starts': [
     [closed(app(1, brokers(0), described(0.1))), closed(app(2, brokers(1), described(1.1))), app(3, brokers(2), write(3))],
@@ -252,9 +252,9 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'an application that uses an admin client at each start': [
     [closed(app(1, brokers(0), write(1))), closed(app(2, brokers(3), described(3.1))), app(3, brokers(4), write(5))],
     ['restarted'],
-    /Started twice/,
+    /Restarted once/,
   ],
-  'a tool that runs twice': [[closed(app(1, brokers(0), described(0.1))), app(2, brokers(3), described(3.1))], [], /Started twice/],
+  'a tool that runs twice': [[closed(app(1, brokers(0), described(0.1))), app(2, brokers(3), described(3.1))], [], /Restarted once/],
   'a tool that runs again at once': [
     [closed(app(1, brokers(0), described(0.1))), app(2, brokers(1), described(1.1))],
     [],
@@ -333,7 +333,7 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'a producer that asks for its id before the brokers': [
     [closed(app(1, initProducerId(0, ''), brokers(1), write(2))), app(2, initProducerId(5, ''), brokers(6), write(7))],
     ['restarted'],
-    /Started twice/,
+    /Restarted once/,
   ],
   'a producer that may have moved to another broker': [
     [app(1, brokers(0, 3), write(1)), { ...until(70), client: '10.0.0.8:40000' }],
@@ -498,7 +498,7 @@ test('without a problem, summary names the one client of 5,000 that is unlike th
   );
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
-  const [screen = ''] = String(stdout).split(/\n\nNetwork/);
+  const [screen = ''] = String(stdout).split(/\n\nLargest topics/);
   t.regex(screen, /No fault check matched .*\n\nLargest shares of the load {2}of 5,000 clients/s);
   t.regex(screen, /\n\nClients unlike the others\n {2}• {2}app on 10.0.0.9: did not commit$/);
 });
@@ -510,12 +510,12 @@ test('without a problem, summary shows the unusual clients of 24 on one screen',
   );
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
-  const [screen = ''] = String(stdout).split(/\n\nNetwork/);
+  const [screen = ''] = String(stdout).split(/\n\nLargest topics/);
   t.regex(
     screen,
     /No fault check matched .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
   );
-  t.regex(screen, /\d+ more clients, \d+ of them unusual\. A client's page: kafka-dissect[\s\\]+describe\s[\s\\]*--client-id ID/);
+  t.regex(screen, /describe\s[\s\\]*--client-id app\s.*and \d+ more clients, \d+ of them unusual\n/s);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
 });
@@ -530,7 +530,7 @@ test('summary shows steady clients only where there are few', async (t) => {
     return (await runCli(['summary', '-f', 'table', path])).stdout;
   };
   t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms until the next one/);
-  t.regex(await screenOf(4), /No fault check matched .*\n\n4 clients\. A client's page: kafka-dissect describe --client-id ID /s);
+  t.notRegex(await screenOf(4), /^Clients/m);
 });
 
 test('the verdict does not take the largest topics and groups for all of them', async (t) => {

@@ -1,9 +1,11 @@
 import test from 'ava';
-import { runCli } from '../../helpers/run-cli.ts';
+import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { connectionFrom, createTopic, exchange } from '../cluster-lab.ts';
 import { captureOf, type ScriptedConnection } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
+
+const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
 
 const write = (at: number) => produce(at, { 'orders-0': { records: [batch(1)] } });
 const coordinator = (at: number, errorCode: number) =>
@@ -14,22 +16,22 @@ const cases: readonly (readonly [about: string, connection: ScriptedConnection, 
   [
     'does not read as healthy, and points to describe',
     connectionFrom('app', [write(1)]),
-    /That does not mean that all is well.*\n.*--group or --client-id.* kafka-dissect describe --topic NAME \S+\.pcap\n/,
+    /That does not rule out a problem.*\n.* kafka-dissect describe \S+\.pcap\n/,
   ],
   [
     'lists no client that only closed its connection',
     connectionFrom('app', [write(1)], { closedBy: 'client' }),
-    /\n4 clients\. A client's page/,
+    / describe \S+\.pcap\n\nLargest topics/,
   ],
   [
     'lists a client whose connection the broker closed',
     connectionFrom('app', [write(1)], { closedBy: 'server', closedAt: 5 }),
-    /app on .*: ended/,
+    /describe --client-id app .*\n\nClients.*\n.*app on .*: ended/,
   ],
   [
     'lists no client for a routine coordinator error',
     connectionFrom('app', [coordinator(1, 15), coordinator(2, 0), write(3)]),
-    /\n4 clients\. A client's page/,
+    / describe \S+\.pcap\n\nLargest topics/,
   ],
 ];
 
@@ -43,4 +45,14 @@ for (const [about, connection, says] of cases) {
 test('a summary without findings counts the topics that its tables name', async (t) => {
   const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(connectionFrom('ops', [createTopic(1)])))]);
   t.regex(stdout, /No fault check matched \(1 request, 1 topic,/);
+});
+
+test('the short summary leaves routine to --full, and points to the API that failed', async (t) => {
+  const screen = async (...args: string[]) =>
+    String((await runInProcess(['summary', '--no-color', ...args, INCIDENT], { columns: 100, rows: 50 })).stdout);
+  const [short, full] = [await screen(), await screen('--full')];
+  t.notRegex(short, /Largest topics|began before the capture|Skipped/);
+  t.regex(short, /\nFull summary: kafka-dissect summary --full \S+\n$/);
+  t.regex(full, /Largest topics.*began before the capture/s);
+  t.regex(full, /Errors of Produce: kafka-dissect -f line --api Produce[\s\\]+--error /);
 });

@@ -93,7 +93,10 @@ test('a lag is not called last known where no record is left, or where the chose
 test('the tables say as of when a lag is known, and what was written since', async (t) => {
   const path = scratchFile(t, 'fenced.pcap', captureOf(writer, consumerConnection(works, fails(FENCED_INSTANCE_ID))));
   const { stdout } = await runCli(['traffic', '-f', 'table', path]);
-  t.regex(stdout, /Consumer lag +commits after "as of" are not visible in this capture\n.* lag +behind +as of +written since/);
+  t.regex(
+    stdout,
+    /Consumer lag\n.* latest lag +time lag +as of +written since.*\n.*\n +"as of": the capture can't show the group's commits/,
+  );
   t.regex(stdout, /billing +orders +\d+ +110 +>10\.5 s +22:13:40\S* +800 /);
   t.regex(stdout, /billing +orders-0 +110 +>10\.5 s +22:13:40\S* +800 /);
 });

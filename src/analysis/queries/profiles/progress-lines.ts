@@ -91,8 +91,7 @@ function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFact
 
 function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
   const { profile, members, departures, writes, reads } = facts;
-  const { starts, restarts, quickRuns, wasRunning, end } = profile.lifeCycle;
-  const started = wasRunning ? message`started again ${say.times(restarts)}` : message`started ${say.times(starts - quickRuns)}`;
+  const { starts, restarts, quickRuns, end } = profile.lifeCycle;
   const removals = members.filter((member) => member.end?.how === 'removed').length;
   const joins = members.filter(({ isNew }) => isNew).length;
   const endsWithoutLeaving = end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
@@ -100,7 +99,7 @@ function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
   const ending = endingOf(cluster, facts, endsWithoutLeaving);
   const clauses = say.joined(
     '; ',
-    restarts > 0 && started,
+    restarts > 0 && message`restarted ${say.times(restarts)}`,
     quickRuns > 0 && message`bootstrapped again ${say.times(quickRuns)} right after closing its connections`,
     removals > 0 && message`was removed from its group ${say.times(removals)}`,
     joins > Math.max(1, starts) && message`joined as a new member ${say.times(joins)}`,

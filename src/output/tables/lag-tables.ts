@@ -1,0 +1,121 @@
+import { countText, durationText } from '../../base/text/quantities.ts';
+import type { GroupRow, LagMembers, LagRow } from '../../contract/traffic-rows.ts';
+import { sparkline } from '../sparkline.ts';
+import type { Cells } from './cells.ts';
+import type { Cell, Table } from './table.ts';
+import { type ColumnOf, tableOf } from './table-of.ts';
+
+/** A healthy consumer commits every 5 s by default (`auto.commit.interval.ms`), so its time lag stays below twice that. */
+const NOTABLE_LAG_SECONDS = 10;
+const MAX_SENTENCES = 5;
+
+const GROUP = { heading: 'group', ifSame: (group: string) => `group ${group}` };
+
+/** Whether a group's lag is more than its last commit interval explains, or may be, or has a sentence in the legend. */
+export function isNotableLag(row: GroupRow): boolean {
+  const isLong = Boolean(knownLag(row)) && (row.lagSecondsAtLeast ?? NOTABLE_LAG_SECONDS) >= NOTABLE_LAG_SECONDS;
+  return isLong || row.isUnsubscribed || Boolean(row.resumedAfter);
+}
+
+/** The lag of each group in each topic. */
+export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
+  const columns: ColumnOf<GroupRow>[] = [
+    { ...GROUP, cell: (row) => cells.subject(row.group) },
+    { heading: 'topic', ifSame: (topic) => `topic ${topic}`, cell: (row) => cells.plain(row.topic) },
+    { heading: 'cluster', cell: ({ clusterId }) => (clusterId ? cells.muted(clusterId) : null) },
+    { heading: 'initial lag', isNumber: true, isExtra: true, cell: (row) => cells.count(row.firstLag) },
+    { heading: 'latest lag', isNumber: true, cell: (row) => lagCell(row, isPartial(row), cells) },
+    ...timeColumns(cells),
+    {
+      heading: 'lag over time',
+      isExtra: true,
+      cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)),
+    },
+    {
+      heading: 'partitions known',
+      isExtra: true,
+      cell: (row) => (isPartial(row) ? cells.muted(`${row.partitionsKnown} of ${row.partitions}`) : null),
+    },
+  ];
+  const lacksOffsets = rows.some((row) => isPartial(row) && !row.isShareGroup && knownLag(row) !== null);
+  const legend = [
+    ...offsetSentences(rows).map((text) => cells.notable(text)),
+    ...(lacksOffsets ? [cells.muted('The capture lacks the offsets of some partitions, so "≥" counts only the others.')] : []),
+    ...timeLegend(rows, cells),
+  ];
+  return { ...tableOf('Consumer lag', rows, columns, cells), legend };
+}
+
+/** The lag of each group in each partition. */
+export function lagTable(rows: readonly LagRow[], cells: Cells): Table {
+  const columns: ColumnOf<LagRow>[] = [
+    { ...GROUP, cell: (row) => cells.subject(row.group) },
+    { heading: 'partition', cell: (row) => cells.plain(`${row.topic}-${row.partition}`) },
+    { heading: 'lag', isNumber: true, cell: (row) => lagCell(row, false, cells) },
+    { heading: 'markers', isNumber: true, cell: (row) => (row.markers ? cells.count(row.markers) : null) },
+    ...timeColumns(cells),
+    { heading: 'committed', isNumber: true, isExtra: true, cell: (row) => cells.count(row.committed) },
+    { heading: 'seen at', isExtra: true, cell: (row) => cells.clock(row.committedTime) },
+    { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => cells.count(row.highWatermark) },
+    { heading: 'seen at', isExtra: true, cell: (row) => cells.clock(row.highWatermarkTime) },
+  ];
+  const legend = [
+    ...timeLegend(rows, cells),
+    ...(rows.some(({ isShareGroup }) => isShareGroup) ? [cells.muted('For a share group, "committed" is its start offset.')] : []),
+  ];
+  return { ...tableOf('Lag by partition', rows, columns, cells), legend };
+}
+
+/** Explains the offsets that a group no longer uses, and those from which it resumed. */
+function offsetSentences(rows: readonly GroupRow[]): string[] {
+  const sentences = rows.flatMap(({ group, topic, isUnsubscribed, resumedAfter }) => {
+    if (isUnsubscribed) return `No member of group ${group} subscribes to ${topic}. That lag counts from old commits.`;
+    if (!resumedAfter) return [];
+    const commits = `had committed all ${countText(resumedAfter)} offsets of ${topic} before it started`;
+    return `Group ${group} ${commits}. So auto.offset.reset did not apply, and it had nothing to read.`;
+  });
+  const more = sentences.length - MAX_SENTENCES;
+  return more > 1 ? [...sentences.slice(0, MAX_SENTENCES), `${countText(more)} more rows are like these.`] : sentences;
+}
+
+function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {
+  return partitionsKnown < partitions;
+}
+
+function knownLag({ lag, lastKnown }: LagMembers): number | null {
+  return lastKnown?.lag ?? lag;
+}
+
+function lagCell(row: LagMembers, isLowerBound: boolean, cells: Cells): Cell {
+  const lag = knownLag(row);
+  return lag !== null && isLowerBound ? cells.plain(`≥${countText(lag)}`) : cells.count(lag);
+}
+
+/** How long the oldest uncommitted record waited, when the lag was last known, and the records that arrived after that. */
+function timeColumns(cells: Cells): ColumnOf<LagMembers>[] {
+  const since = (row: LagMembers) => (row.lag ?? 0) - (knownLag(row) ?? 0);
+  return [
+    { heading: 'time lag', isNumber: true, cell: (row) => timeLagCell(row, cells) },
+    { heading: 'as of', cell: ({ lastKnown }) => lastKnown && cells.clock(lastKnown.time) },
+    { heading: 'written since', isNumber: true, isExtra: true, cell: (row) => (since(row) > 0 ? cells.count(since(row)) : null) },
+  ];
+}
+
+function timeLegend(rows: readonly LagMembers[], cells: Cells): Cell[] {
+  const has = (holds: (row: LagMembers) => unknown, text: string) => (rows.some(holds) ? [cells.muted(text)] : []);
+  return [
+    ...has((row) => isMinimum(row) && !row.lastKnown, '">": the capture shows only this much of the time lag. It may be far longer.'),
+    ...has((row) => row.lastKnown && !row.isShareGroup, '"as of": the capture can\'t show the group\'s commits after this time.'),
+    ...has((row) => row.isShareGroup, "A share group's lag is the one that the broker reported."),
+  ];
+}
+
+function isMinimum(row: LagMembers): boolean {
+  return knownLag(row) !== 0 && row.lagSeconds === null && row.lagSecondsAtLeast !== null;
+}
+
+function timeLagCell(row: LagMembers, cells: Cells): Cell {
+  const seconds = row.lagSecondsAtLeast;
+  if (knownLag(row) === 0) return cells.muted('-');
+  return cells.orUnknown(seconds === null ? null : `${isMinimum(row) ? '>' : ''}${durationText(seconds * 1000)}`);
+}
