@@ -14,8 +14,12 @@ const FORMULA = /^[=+\-@\t\r]/;
 const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quotaChange'];
 
 /** These columns come last, so that the others keep their released positions. */
-const LAST_COLUMNS =
-  /^finding clusterId$|^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/;
+const LAST_COLUMNS = [
+  /^capture unread$/,
+  /^finding clusterId$/,
+  /^group (isUnsubscribed|resumedAfter)$/,
+  /^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/,
+];
 
 /**
  * The rows as CSV (RFC 4180): one table per row type, separated by empty lines. No row is kept in memory: `rows` is called once to find
@@ -69,7 +73,7 @@ function addColumns(sheet: Sheet, row: Row, parents: readonly string[]): void {
 /** The column names, then the values of each row. Lists, and members with too many columns, are JSON. */
 function* linesOf({ type, paths, widths }: Sheet, rows: Iterable<object>): Generator<Value[]> {
   const columns = new Map<string, readonly string[]>();
-  const isLast = ([name]: readonly [string, unknown]) => Number(LAST_COLUMNS.test(`${type} ${name}`));
+  const isLast = ([name]: readonly [string, unknown]) => Number(LAST_COLUMNS.some((pattern) => pattern.test(`${type} ${name}`)));
   for (const [name, path] of [...paths].sort((one, other) => isLast(one) - isLast(other))) {
     const top = path[0] as string;
     if ((widths.get(top) ?? 0) > MAX_SHEET_COLUMNS) columns.set(top, [top]);

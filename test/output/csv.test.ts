@@ -30,6 +30,10 @@ test('a table for each type, with all columns that its rows have', (t) => {
   );
 });
 
+test('a column that was added after a release follows the released ones', (t) => {
+  t.is(csvText([{ type: 'group', isUnsubscribed: true, partitions: 3 }]), 'type,partitions,isUnsubscribed\r\ngroup,3,true\r\n');
+});
+
 const cells: readonly (readonly [value: string | number, csv: string, markdown: string])[] = [
   [-1, '-1', '-1'],
   ['-1', '-1', '-1'],
