@@ -51,7 +51,12 @@ test.serial('in a capture of only the requests, errors and received bytes are un
   const page = await pageOf(['client', 'shop'], file);
   t.regex(headOf(page).join(' '), /Incomplete capture: it has only the requests/);
   t.regex(page, /^Errors +unknown, since the capture has no responses$/m);
-  t.notRegex(page, /no unusual errors|gap/i);
+  t.notRegex(page, /no unusual errors|gap| 0 B/i);
+});
+
+test.serial('an anonymous client is said to have no login', async (t) => {
+  const page = await pageOf(['client', 'shop'], scratchFile(t, 'a.pcap', captureOf(connectionFrom('shop', [writes(1, 0)]))));
+  t.regex(page, /^no login \(User:ANONYMOUS\), active /m);
 });
 
 test.serial('a config change without a response is on the index and on the page of its topic, but on no other', async (t) => {

@@ -6,6 +6,7 @@ import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageOf, plain } from '../../../contract/message.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import type { Client } from '../../../origin/origin.ts';
+import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
@@ -26,10 +27,14 @@ export interface Profiled {
 /** The clients' software, principals and SASL mechanisms. */
 export function identityOf({ cluster }: PageFacts, profiles: readonly Profiled[]): Message[] {
   const software = profiles.flatMap(({ row }) => row.software ?? []).map((each) => plain(`${each.name} ${each.version}`));
-  const principals = profiles.flatMap(({ client }) => cluster.profiles.of(client)?.principals ?? []).map((each) => name('principal', each));
+  const principals = profiles.flatMap(({ client }) => cluster.profiles.of(client)?.principals ?? []).map(loginOf);
   const mechanisms = profiles.map(({ row }) => messageOf(row.configs, 'sasl.mechanism')).filter((each) => each !== null);
   const logins = principals.length === 0 && profiles.length > 0 ? [plain('principal not seen')] : principals;
   return [software, logins, mechanisms].filter(({ length }) => length > 0).map(say.listed);
+}
+
+function loginOf(principal: string): Message {
+  return principal === ANONYMOUS ? message`no login (${name('principal', principal)})` : name('principal', principal);
 }
 
 /** The applications that share a generic client id, each with its hosts and the topics that have its records. */

@@ -32,14 +32,20 @@ const setupApis = apiKeysOf(
 /** The median of fewer intervals is no rhythm. */
 const MIN_REQUESTS_FOR_INTERVAL = 3;
 
+/** Null if there are no requests, or if the capture missed their responses. */
+function responseBytesOf(usages: readonly ApiUsage[]): number | null {
+  const bytes = sumOf(usages, ({ responseBytes }) => responseBytes);
+  return usages.length === 0 || (bytes === 0 && usages.some(({ notCaptured }) => notCaptured > 0)) ? null : bytes;
+}
+
 /** The columns that count requests and bytes, for a row of any subject. */
 export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[]): Column<Item>[] {
-  const sum = (item: Item, member: 'requests' | 'requestBytes' | 'responseBytes') =>
+  const sum = (item: Item, member: 'requests' | 'requestBytes') =>
     usagesOf(item).length === 0 ? null : sumOf(usagesOf(item), (usage) => usage[member]);
   return [
     { heading: 'requests', of: (item) => sum(item, 'requests') },
     { heading: 'to broker', of: (item) => size(sum(item, 'requestBytes')), isNumber: true, isExtra: true },
-    { heading: 'from broker', of: (item) => size(sum(item, 'responseBytes')), isNumber: true },
+    { heading: 'from broker', of: (item) => size(responseBytesOf(usagesOf(item))), isNumber: true },
   ];
 }
 
@@ -60,7 +66,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
       { heading: 'in flight', of: ({ inFlight }) => inFlight, isRare: true, isExtra: true },
       { heading: 'not captured', of: ({ notCaptured }) => notCaptured, isRare: true },
       { heading: 'sent', of: ({ requestBytes }) => size(requestBytes), isNumber: true, isExtra: true },
-      { heading: 'received', of: ({ responseBytes }) => size(responseBytes), isNumber: true, isExtra: true },
+      { heading: 'received', of: ({ receivedBytes }) => size(receivedBytes), isNumber: true, isExtra: true },
     ],
     {
       note:
@@ -98,6 +104,7 @@ function apiTotals(facts: PageFacts, usages: NonEmpty<ApiUsage>) {
   const isPeriodic = !setupApis.has(apiKey) && maxOf(usages, ({ requests }) => requests) >= MIN_REQUESTS_FOR_INTERVAL;
   return {
     ...apiCounts(usages),
+    receivedBytes: responseBytesOf(usages),
     versions: [...new Set(usages.flatMap(({ versions }) => versions))].sort((one, other) => one - other),
     unanswered: sumOf(missing, ({ unanswered }) => unanswered),
     inFlight: sumOf(missing, ({ inFlight }) => inFlight),
