@@ -227,7 +227,7 @@ test.serial("the request before a close is compared with the client's other requ
     );
   t.regex(
     await errors(30_000),
-    /closed 1 connection, .* after Produce v9 with acks=0\. That request had 30 kB; the other 2 Produce requests averaged 2\.1 kB\./,
+    /closed 1 connection, .* after Produce v9 with acks=0\. That request had 29\.\d KiB; the other 2 Produce requests averaged 2\.1 KiB\./,
   );
   t.notRegex(await errors(2100), /request had/);
 });

@@ -1,6 +1,5 @@
 import { maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { bytesText } from '../../../base/text/quantities.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -18,7 +17,8 @@ const MIN_SILENCE_MILLIS = 5000;
 /** Worth a sentence even if the client has no usual interval: firewalls drop idle connections from about this long. */
 const LONG_SILENCE_MILLIS = 60_000;
 
-export const amount = (bytes: number) => plain(bytesText(Math.round(bytes)));
+/** The size of a message is compared with limits, so it has their binary units, as in findings. */
+export const amount = (bytes: number) => say.bytes(Math.round(bytes));
 
 /** `Produce v9 with acks=0` */
 export function requestName({ call, declared }: SentRequest): Message {
