@@ -88,7 +88,10 @@ linuxTest('no bar for a capture of unknown size', async (t) => {
 });
 
 linuxTest("summary doesn't say that all is well where nothing could be read", async (t) => {
-  t.regex(await onTerminal('kafka_dissect summary -q captures/kafka4.1-tls1.3.pcap'), /No Kafka request could be read/);
+  t.regex(
+    await onTerminal('kafka_dissect summary -q captures/kafka4.1-tls1.3.pcap'),
+    /encrypted with TLS, so no Kafka request could be read/,
+  );
 });
 
 linuxTest('a live summary says that it is reading, until its answer comes', async (t) => {

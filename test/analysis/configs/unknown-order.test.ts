@@ -66,8 +66,8 @@ for (const [title, oldIdAt] of [
 }
 
 test('a value is not said to hold at the end if the topic got a new id since', async (t) => {
-  t.regex((await statementsOn([write(2, '1'), listed(3, 'A'), listed(20, 'A')])).text, /at its end/);
-  t.notRegex((await statementsOn([write(2, '1'), listed(3, 'A'), listed(20, 'B')])).text, /at its end/);
+  t.regex((await statementsOn([write(2, '1'), listed(3, 'A'), listed(20, 'A')])).text, /No further change/);
+  t.notRegex((await statementsOn([write(2, '1'), listed(3, 'A'), listed(20, 'B')])).text, /No further change/);
 });
 
 test('writes in two captures are ordered by time only if they are further apart than the clocks may be', async (t) => {
@@ -76,7 +76,7 @@ test('writes in two captures are ordered by time only if they are further apart 
   const { history, text } = await statementsOn(first, [write(14, '2')]);
   t.deepEqual(history, ['? -> 1 unknown', '? -> 2 unknown']);
   t.regex(text, /unknown which write was the last/);
-  t.notRegex(text, /overwr|at its end|At the end/);
+  t.notRegex(text, /overwr|No further change|At the end/);
 });
 
 test('the write after unordered writes has no known old value', async (t) => {

@@ -78,7 +78,7 @@ function decision(api: string, version: number, leader: number, errorCode = 0): 
 for (const [api, version] of [['LeaderAndIsr', 1], ['LeaderAndIsr', 5], ['UpdateMetadata', 4], ['UpdateMetadata', 7]] as const) {
   test(`${api} ${version} moves a leader, unless the controller is stale or the topic is being deleted`, async (t) => {
     const before = connectionFrom('ui', [ordersMetadata(0)]);
-    t.regex((await texts(before, decision(api, version, 2))).join(), /Broker 1 left the ISR.*moved from broker 1 to broker 2/);
+    t.regex((await texts(before, decision(api, version, 2))).join(), /Broker 1 had left the ISR.*moved from broker 1 to broker 2/);
     for (const ignored of [decision(api, version, 2, 11), decision(api, version, -2)])
       t.notRegex((await texts(before, ignored)).join(), /ISR|leader/);
   });
