@@ -147,7 +147,7 @@ test('routine errors count in NDJSON, but not in the table or as steps of kind e
     { errors: 3, routineErrors: 2 },
   );
   const { stdout } = await runCli(['summary', '--rows', 'api', '-f', 'table', scratchFile(t, 'a.pcap', capture)]);
-  t.regex(stdout, /JoinGroup +4 +0 +1 /);
+  t.regex(stdout, /requests +errors .*\n +JoinGroup +4 +1 /);
   t.deepEqual(
     (await trace(capture)).flatMap(({ kind, errorName }) => (kind === 'error' ? errorName : [])),
     ['INCONSISTENT_GROUP_PROTOCOL'],
