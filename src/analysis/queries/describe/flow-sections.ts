@@ -40,6 +40,8 @@ import {
 export interface FlowView {
   readonly flows: readonly Flow[];
   readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
+  /** Flows with only a topic id, which may belong to the page's subject. */
+  readonly uncertain?: readonly Flow[];
 }
 
 /** More instances than this get one row for their service, except with `--full`. */
@@ -115,10 +117,20 @@ const duplicatesInFlows = lookup(
   ({ retry }) => [flowKey(retry)],
 );
 
+/** A section without flows. It doesn't deny them if there are some that can't be attributed. */
+function emptySection(title: string, noun: 'reads' | 'writes', { uncertain = [] }: FlowView): Section {
+  const flows = uncertain.filter(({ role }) => role === (noun === 'reads' ? 'consumer' : 'producer'));
+  if (flows.length === 0) return { title, absent: noun };
+  const clients = say.clientOrCount(flows.map(({ origin }) => origin.client));
+  return { title, note: message`unknown: the ${noun} of ${clients} have only a topic id` };
+}
+
+export const flowsOfUnnamedTopics = oncePerCapture(({ flows }) => flows.filter(({ topic }) => topic.likely.isUnnamed));
+
 export function writeSection(facts: PageFacts, title: string, view: FlowView): Section {
   const { cluster, scope } = facts;
   const flows = view.flows.filter(({ role }) => role === 'producer');
-  if (flows.length === 0) return { title, absent: 'writes' };
+  if (flows.length === 0) return emptySection(title, 'writes', view);
   const sentIn = (flow: Flow) => sentByFlow(facts).get(flowKey(flow)) ?? [];
   const sentBy = ({ instances }: FlowSum) => instances.flatMap(sentIn);
   const sum = (member: 'records' | 'acknowledged' | 'bytes') => (flow: FlowSum) =>
@@ -259,7 +271,7 @@ const deliveriesByFlow = oncePerCapture(({ shareDeliveries }) => indexed(shareDe
 
 export function readSection(facts: PageFacts, title: string, view: FlowView): Section {
   const flows = view.flows.filter(({ role }) => role === 'consumer');
-  if (flows.length === 0) return { title, absent: 'reads' };
+  if (flows.length === 0) return emptySection(title, 'reads', view);
   const deliveries = deliveriesByFlow(facts);
   const [readingsIn, rereadsIn] = [readingsOf(facts), rereadCounter(facts)];
   const readings = ({ instances }: FlowSum) => instances.flatMap((flow) => readingsIn(flow));

@@ -79,7 +79,7 @@ export function offsetSection(
         ifUnseen: isShared ? 'the start offset' : 'commits',
       },
       { heading: 'log end', of: ({ end }) => quantityText(facts, end, offset), isNumber: true, ifUnseen: 'the log end' },
-      ...lagColumns<(typeof rows)[number]>(facts),
+      ...lagColumns(facts, rows),
       {
         heading: 'assigned to',
         of: ({ group, owners }) => owners && (listOf(owners.map(nameOf)) ?? nobodyIn(group)),

@@ -36,7 +36,7 @@ import {
   leaderCaveats,
   soleClientHostNote,
 } from './coverage.ts';
-import { lossSection, readSection, writeSection } from './flow-sections.ts';
+import { flowsOfUnnamedTopics, lossSection, readSection, writeSection } from './flow-sections.ts';
 import { groupMemberSections, memberSection, rebalanceSection } from './group-sections.ts';
 import { groupSection } from './index-page.ts';
 import { configsOf } from './last-values.ts';
@@ -108,8 +108,9 @@ function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Sub
 function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   const flows = flowsAbout(facts, [topic.likely]);
   const offsets = offsetsAbout(facts, [topic.likely]);
-  const view = { flows, about: 'topic' } as const;
   const { id, isUnnamed } = topic;
+  const isIdentified = id !== null || flows.some((flow) => flow.topic.isUnnamed);
+  const view = { flows, about: 'topic', uncertain: isIdentified ? [] : flowsOfUnnamedTopics(facts) } as const;
   const partitions = partitionsOf(facts, topic);
   const replicas = partitions.flatMap((partition) => facts.leaders.stateOf(partition)?.replicas.length || []);
   const groups = [...new Set([...flows.flatMap((flow) => facts.groupsOf(flow)), ...offsets.map(({ group }) => group)])];
@@ -162,6 +163,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     [...[...flows, ...offsets].map(({ topic }) => topic), ...(topicsByGroup(cluster).get(group) ?? [])],
     ({ likely }) => likely,
   );
+  const uncertain = flowsAbout(facts, clients).filter((flow) => flow.topic.isUnnamed && facts.groupsOf(flow).length === 0);
   const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
   const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
   const withPollInterval = clients.filter((client) => sendsPollInterval(cluster, client));
@@ -203,7 +205,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
       offsetSection(facts, [group], flows, null),
-      readSection(facts, 'Reads', { flows, about: 'group' }),
+      readSection(facts, 'Reads', { flows, about: 'group', uncertain }),
       ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, [group]),
     ],

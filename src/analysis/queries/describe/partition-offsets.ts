@@ -1,5 +1,5 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
@@ -42,7 +42,7 @@ export interface Lag {
   readonly lag: Quantity | null;
   /** The offsets that were written after the time of `lag`. Commits after that time would not be in the capture. */
   readonly writtenSince: number;
-  /** How long the oldest uncommitted record has waited; null if that is under a second. */
+  /** How long the oldest uncommitted record has waited. A lower bound under a second is left out. */
   readonly seconds: Quantity | null;
   /** The offsets in `lag` that are known to be transaction markers. */
   readonly markers: number;
@@ -65,21 +65,22 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
       asOf: lastKnown?.time,
     },
     writtenSince: lag - value,
-    seconds: lagSecondsAtLeast !== null && lagSecondsAtLeast >= 1 ? count(lagSecondsAtLeast, lagSeconds === null) : null,
+    seconds: lagSeconds !== null || (lagSecondsAtLeast ?? 0) >= 1 ? count(lagSecondsAtLeast, lagSeconds === null) : null,
     markers: lag === value ? (markers ?? 0) : 0,
   };
 }
 
 /** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
 function waitText(facts: PageFacts, { lag, seconds }: Lag): Message | null {
-  const text = quantityText(facts, seconds, (value) => say.duration(value * 1000));
+  const text = quantityText(facts, seconds, (value) => (value < 1 ? plain('< 1 s') : say.duration(value * 1000)));
   return text && seconds?.bound && !lag?.asOf ? message`unknown (${text})` : text;
 }
 
-export function lagColumns<Item extends Lag>(facts: PageFacts): Column<Item>[] {
+export function lagColumns<Item extends Lag>(facts: PageFacts, items: readonly Item[]): (Column<Item> | false)[] {
+  const hasWaits = items.some(({ seconds }) => (seconds?.value ?? 0) >= 1);
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },
-    { heading: 'lag in time', of: (item) => waitText(facts, item), isNumber: true, isExtra: true },
-    { heading: 'written since', of: ({ writtenSince }) => (writtenSince > 0 ? writtenSince : null) },
+    hasWaits && { heading: 'lag in time', of: (item) => waitText(facts, item), isNumber: true, isExtra: true },
+    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), isRare: true },
   ];
 }
