@@ -57,6 +57,6 @@ test.serial('with too many clients for MAX_API_USAGES, the totals of a broker st
     { API: 'Heartbeat v4', count: (clients + 52).toLocaleString('en-US'), slowest: '250 ms' },
     { API: 'ApiVersions v4', count: clients.toLocaleString('en-US') },
   ]);
-  t.regex(textOf(page, 'Clients'), /all on 10.0.0.9 .* still open busiest 50 /);
+  t.regex(textOf(page, 'Clients'), /still open busiest 10.0.0.9 50 /);
   t.regex(stderr, /a limit was reached, and 12,?500 request counts of single clients were dropped/);
 });

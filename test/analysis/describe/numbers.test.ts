@@ -289,7 +289,8 @@ const inTransaction = (at: number, topic: string) =>
     transactionalId: 'txn',
   });
 const transactions = shop(initProducerId(0, 'txn'), inTransaction(1, 'orders'), endTxn(2, 'txn'), inTransaction(3, 'refunds'));
-const readsById = (at: number) => fetch(at, { 'refunds-0': {} }, { 'refunds-0': { highWatermark: 5, records: [batch(5)] } }, { version: 13 });
+const readsById = (at: number) =>
+  fetch(at, { 'refunds-0': {} }, { 'refunds-0': { highWatermark: 5, records: [batch(5)] } }, { version: 13 });
 const coordinator = exchange(0, 'FindCoordinator', 2, { key: 'billing', keyType: 0 }, { ...OK, nodeId: 2, host: '10.0.0.2', port: 9092 });
 const withOldRecord = Buffer.from(recordBatch(0, Date.UTC(2022, 9, 10), [{ key: null, value: null }]), 'base64');
 withOldRecord.writeBigInt64BE(BigInt(Date.UTC(2024, 11, 18)), 35);
@@ -301,7 +302,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'reads that have only a topic id are not denied on the page of a group',
     BILLING,
     [consumerConnection(heartbeat(0), readsById(1), heartbeat(2))],
-    /Reads +unknown: the reads of client "reader" have only a topic id/,
+    /^Reads\n.*\n +reader +id \S+ +5 /m,
   ],
   [
     'reads that have only a topic id are not denied on the page of a topic',
@@ -309,7 +310,12 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     [shop(writes(0, 0)), consumerConnection(readsById(1))],
     /Readers +unknown: the reads of client "reader" have only a topic id/,
   ],
-  ['a space at the end of a name is pointed out', [], [shop(produce(0, { 'orders -0': { records: [batch(1)] } }))], /"orders " \(ends with a space\)/],
+  [
+    'a space at the end of a name is pointed out',
+    [],
+    [shop(produce(0, { 'orders -0': { records: [batch(1)] } }))],
+    /"orders " \(ends with a space\)/,
+  ],
   [
     'the keys of a reader that is far behind another are counted',
     ORDERS,

@@ -51,6 +51,6 @@ test.serial('the page of a group that resumed at the log ends says that auto.off
   const page = await pageOf(['group:results-exports'], recording('committed-offsets-beat-earliest'));
   t.regex(
     textOf(page, 'Offsets'),
-    /resumed from the committed offsets .* auto\.offset\.reset did not apply\. These offsets equal the log ends/,
+    /resumed from the committed offsets, so auto\.offset\.reset did not apply\. These offsets equal the log ends/,
   );
 });

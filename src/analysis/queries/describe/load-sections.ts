@@ -1,6 +1,6 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message } from '../../../contract/message.ts';
+import { message, plain } from '../../../contract/message.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
@@ -81,11 +81,10 @@ function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sente
   if (nodeId === null || listed === 0) return null;
   const held = brokers.held.get(broker) ?? [];
   const offline = held.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
-  const share =
-    held.length === 0 ? 'none of ' : held.length < listed ? message`${say.number(held.length)} of ` : listed > 1 ? 'each of ' : '';
+  const replicas = held.length === 0 ? plain('no replica') : say.counted(held.length, 'replica');
   return say.joined(
     '; ',
-    message`${say.broker(broker)} holds a replica of ${share}the ${say.counted(listed, 'partition')} whose replicas were seen`,
+    message`${say.broker(broker)} holds ${replicas} of the ${say.counted(listed, 'partition')} whose replicas were seen`,
     offline > 0 && message`${say.number(offline)} of its replicas ${offline === 1 ? 'is' : 'are'} offline`,
   );
 }

@@ -163,7 +163,6 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     [...[...flows, ...offsets].map(({ topic }) => topic), ...(topicsByGroup(cluster).get(group) ?? [])],
     ({ likely }) => likely,
   );
-  const uncertain = flowsAbout(facts, clients).filter((flow) => flow.topic.isUnnamed && facts.groupsOf(flow).length === 0);
   const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
   const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
   const withPollInterval = clients.filter((client) => sendsPollInterval(cluster, client));
@@ -205,7 +204,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
       offsetSection(facts, [group], flows, null),
-      readSection(facts, 'Reads', { flows, about: 'group', uncertain }),
+      readSection(facts, 'Reads', { flows, about: 'group' }),
       ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, [group]),
     ],
