@@ -1,6 +1,10 @@
 import test from 'ava';
 import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import { describe } from '../../../src/library/describe.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { connectionFrom } from '../cluster-lab.ts';
+import { captureOf } from '../lab.ts';
+import { batch, produce } from '../traffic-lab.ts';
 import { pageOf, sectionOf } from './page.ts';
 
 // At 100 columns, the header and each row of a table take one line, as they do on a terminal without limits.
@@ -39,3 +43,18 @@ for (const file of recordings.map((name) => `test/data/${name}.pcap.gz`)) {
     }
   });
 }
+
+for (const columns of [80, 100])
+  test.serial(`names of 60 characters stay whole on a page of ${columns} columns`, async (t) => {
+    const [topic, clientId] = ['t'.repeat(60), 'c'.repeat(60)];
+    const writes = [topic, 'orders'].map((each, at) => produce(at, { [`${each}-0`]: { records: [batch(1)] } }));
+    const file = scratchFile(t, 'a.pcap', captureOf(connectionFrom(clientId, writes)));
+    for (const words of [[], ['--topic', topic], ['--client-id', clientId]]) {
+      const page = await pageOf(words, file, columns);
+      t.deepEqual([...new Set(page.match(/t{9,}|c{9,}/g))].sort(), [clientId, topic], page);
+      t.false(
+        page.split('\n').some((line) => line.length > columns && !line.includes(file)),
+        page,
+      );
+    }
+  });
