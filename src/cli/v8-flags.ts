@@ -12,6 +12,12 @@ const TESTED_NODES = [20, 22, 24, 26];
  */
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
 /**
+ * The young generation keeps the size that it reached while the program was loaded: 8 MiB from Node 24 on, but 4 or 8 by chance on Node 20.
+ * With 4, collections make `summary` 5 % slower.
+ */
+const YOUNG_GENERATION_BYTES = 8 * 1024 * 1024;
+const FILLER_BYTES = 64 * 1024;
+/**
  * How much the heap may grow between two full collections: up to `bytes`, but by at least `minPercent` and at most `maxPercent` of its size.
  * V8's default is up to 300 %, which is too much for a large heap. With `minPercent` alone, a small heap is collected so often that this takes
  * a fifth of the CPU time.
@@ -52,6 +58,7 @@ export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void
   const isNode20 = major === 20;
   const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
   if (keepsModel) limitHeapGrowth();
+  if (keepsModel && isNode20) setTimeout(growYoungGeneration, HEAP_CHECK_MILLIS).unref();
   if (keepsModel || !isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
   else if (hasApiOption) set(...compiler);
@@ -67,6 +74,18 @@ function limitHeapGrowth(): void {
   const percent = Math.max(minPercent, Math.min(maxPercent, Math.round(100 * (bytes / heapBytes - 1))));
   set(`--heap-growing-percent=${percent}`);
   setTimeout(limitHeapGrowth, HEAP_CHECK_MILLIS).unref();
+}
+
+/** V8 takes a size only on Node's command line, but it doubles the young generation once enough objects have survived there. */
+function growYoungGeneration(): void {
+  const { getHeapSpaceStatistics } = process.getBuiltinModule('node:v8');
+  const isSmall = () =>
+    getHeapSpaceStatistics().some((each) => each.space_name === 'new_space' && each.space_size < YOUNG_GENERATION_BYTES);
+  const survivors: unknown[] = [];
+  set('--semi-space-growth-factor=2');
+  // The count is limited, because `--max-semi-space-size` may forbid the growth.
+  while (isSmall() && survivors.length < YOUNG_GENERATION_BYTES / FILLER_BYTES) survivors.push(new Array(FILLER_BYTES / 8));
+  set(SMALL_YOUNG_GENERATION);
 }
 
 function set(...flags: string[]): void {
