@@ -1,6 +1,6 @@
 // Finds the periods in which capturing stopped and later resumed. A request's wait ends at such a period, since its response may lie in it.
 
-import { countWhile, indexed } from '../../base/collections.ts';
+import { countWhile, indexed, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
@@ -64,9 +64,10 @@ const interruptions = derived((cluster) => {
 
 /** The pauses of the whole capture in which connections were probably opened or closed. No gap shows these if no connection outlasts them. */
 const likelyInterruptions = derived((cluster) => {
-  if (!wouldShowClosing(cluster)) return [];
+  const pauses = cluster.connections.watched.pauses();
+  if (pauses.length === 0 || !wouldShowClosing(cluster)) return [];
   const revealed = new Set([...pausesHidingHandshakes(cluster), ...pausesHidingCloses(cluster)]);
-  return cluster.connections.watched.pauses().filter((pause) => revealed.has(pause));
+  return pauses.filter((pause) => revealed.has(pause));
 });
 
 /** Several connections appear without a handshake right after the pause. A single one may have been idle since before the capture. */
@@ -81,8 +82,8 @@ function pausesHidingHandshakes(cluster: Cluster): Interval[] {
 /** Connections with requests in flight vanish at the pause, at several brokers that respond afterwards. A single broker may be at fault. */
 function pausesHidingCloses(cluster: Cluster): Interval[] {
   const { unanswered, watched } = cluster.connections;
-  const vanished = unanswered.all().flatMap(({ origin }) => {
-    const connection = origin.responseState === 'in-flight' ? connectionOf(cluster, origin) : undefined;
+  const inFlight = unanswered.all().filter(({ origin }) => origin.responseState === 'in-flight');
+  const vanished = unique(inFlight, ({ origin }) => connectionOf(cluster, origin)).flatMap((connection) => {
     if (connection === undefined) return [];
     const { last, server, broker } = connection;
     return nextAfter(watched.pauses(), last)
