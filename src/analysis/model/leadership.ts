@@ -99,7 +99,7 @@ export class Leadership {
     const newer = ranges[index] as OffsetRange;
     if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.origin.first, latest.origin.first) < BURST_MILLIS)) return;
     merge(older, newer);
-    ranges.copyWithin(index, index + 1).pop();
+    ranges.splice(index, 1);
   }
 
   /**

@@ -84,7 +84,7 @@ export class Losses extends PerClusterStore {
     if (!log.history) return false;
     const { leaderships } = log.history;
     const { origin, batches } = event;
-    const latest = leaderships.at(-1);
+    const latest = leaderships[leaderships.length - 1];
     if (latest?.first.server === origin.server && !latest.isKnownFromFetches && latest.end === null) latest.served(batches);
     let hasPredecessor = false;
     for (let i = Math.max(0, leaderships.length - NEARBY_LEADERSHIPS); i < leaderships.length; i++) {
@@ -272,13 +272,14 @@ export function mayBeSameTopic(topicId: string | null, otherId: string | null): 
   return topicId === null || otherId === null || topicId === otherId;
 }
 
+// A range begins with `from`. With `origin`, it would share a hidden class with the events, and the first merge would recompile their readers.
 function acknowledgedRange({ origin, acks, baseOffset: from, batches }: Produced, connection: ProducerConnection): OffsetRange {
   const { records, magic, baseTimestamp, producerId } = batches;
   const minTimestamp = magic === MAGIC && baseTimestamp > 0 ? baseTimestamp : Number.NaN;
   // Some producers leave `maxTimestamp` at -1.
   const maxTimestamp = Math.max(minTimestamp, batches.maxTimestamp);
   const checksum = magic === MAGIC ? batches.checksum : null;
-  return { origin, connection, acks, from, to: from + records, records, minTimestamp, maxTimestamp, checksum, producerId, isMarker: false };
+  return { from, to: from + records, records, origin, connection, acks, minTimestamp, maxTimestamp, checksum, producerId, isMarker: false };
 }
 
 function fetchedRange({ origin }: Fetched, header: BatchHeaders): OffsetRange {
@@ -287,12 +288,12 @@ function fetchedRange({ origin }: Fetched, header: BatchHeaders): OffsetRange {
   const minTimestamp = header.hasCreateTimes && baseTimestamp > 0 ? baseTimestamp : Number.NaN;
   const maxTimestamp = Math.max(minTimestamp, header.maxTimestamp);
   return {
-    origin,
-    connection: null,
-    acks: 0,
     from,
     to,
     records: to - from,
+    origin,
+    connection: null,
+    acks: 0,
     minTimestamp,
     maxTimestamp,
     checksum,

@@ -120,7 +120,8 @@ export function isSamePacket(a: PacketPosition, b: PacketPosition): boolean {
 
 /** `later` minus `earlier` in nanoseconds, exact to the nanosecond for spans under 104 days; NaN where a time is missing. */
 export function nanosBetween(earlier: PacketTime, later: PacketTime): number {
-  return (later.seconds - earlier.seconds) * 1e9 + (later.nanos - earlier.nanos);
+  // With 1e9, V8 would assume 32-bit integers, and compile every caller again at the first span of a few seconds.
+  return ((later.seconds - earlier.seconds) * 4e9) / 4 + (later.nanos - earlier.nanos);
 }
 
 /** Whether `a` was captured after `b`: by packet number within one capture, else by time. */
