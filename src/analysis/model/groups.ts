@@ -98,6 +98,7 @@ export class Groups extends PerClusterStore {
       this.#byEndpoint.delete(member.latest.endpoint);
     }
     if (hasMoved || known === undefined) this.#byEndpoint.set(origin.endpoint, member);
+    if (member.hasLostCoordinator) noteAbsence(member, origin);
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
     noteSilence(member, origin);
@@ -247,6 +248,12 @@ function noteSilence(member: Member, { first: last }: Origin): void {
   if (end !== null && end.origin !== member.origin) return;
   if (elapsed(latest.last, last) > (silence === null ? 0 : elapsed(silence.first, silence.last)))
     member.silence = { first: latest.last, last };
+}
+
+function noteAbsence(member: Member, { first: last }: Origin): void {
+  const { absence, latest } = member;
+  if (elapsed(latest.last, last) > (absence === null ? 0 : elapsed(absence.first, absence.last)))
+    member.absence = { first: latest.last, last };
 }
 
 function memberKey(groupId: string, memberId: string): string {

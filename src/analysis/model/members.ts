@@ -55,6 +55,8 @@ export class Member {
   silence: Span | null = null;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
   hasLostCoordinator = false;
+  /** The longest time from such a response to its next request. It may have used another coordinator meanwhile. */
+  absence: Span | null = null;
   /** When its coordinator last closed its connection. */
   disconnectedAt: PacketPosition | null = null;
   /** When it learned that another member had taken its instance id. */

@@ -43,6 +43,14 @@ const cases: Record<string, [connections: ScriptedConnection[], until: number | 
     null,
   ],
   'a member that is sent to another coordinator': [[remoteWriter, consumerConnection(works, fails(NOT_COORDINATOR))], 20.5],
+  'a member that comes back from another coordinator': [
+    [remoteWriter, consumerConnection(works, fails(NOT_COORDINATOR), heartbeat(98.5))],
+    20.5,
+  ],
+  'a member that finds its coordinator again at once': [
+    [remoteWriter, consumerConnection(works, fails(NOT_COORDINATOR, 9.9), beats(90))],
+    null,
+  ],
   'a member whose coordinator closes the connection': [[remoteWriter, closed('server', 22)], 20.5],
   'a member that closes the connection, at the coordinator': [[remoteWriter, closed('client', 22)], null],
   'a member whose idle connection is closed, at the coordinator': [[remoteWriter, closed('server', 90)], null],

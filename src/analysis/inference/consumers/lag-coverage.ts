@@ -18,7 +18,7 @@ import { ownerOf } from './consumers.ts';
 //
 //   condition                                                          commits are shown until
 //   -----------------------------------------------------------------  -------------------------------
-//   The member that has the partition was sent to another coordinator  its last request
+//   The member that has the partition was sent to another coordinator  its last request before that
 //   The group's last active member lost its coordinator                as below, at most its last request
 //   The capture was taken at the coordinator                           the end
 //   That member left, was removed or was fenced                        that moment
@@ -56,6 +56,10 @@ export function knownLagSums(cluster: Cluster, lags: readonly CommittedOffset[],
 
 function commitsVisibleUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
   const member = ownerOf(cluster, lag) ?? possibleOwner(cluster, lag);
+  const absence = member?.absence;
+  // Until the offset is seen again, the capture lacks what the member committed elsewhere.
+  if (absence && elapsed(absence.first, absence.last) > AUTO_COMMIT_MILLIS && secondsOf(absence.last) > secondsAt(lag.committed.seen))
+    return secondsOf(absence.first);
   if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
   if (isCapturedAtCoordinator(cluster, lag)) return end;
   if (member !== null) return memberVisibleUntil(member, end);
