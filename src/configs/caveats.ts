@@ -67,7 +67,7 @@ function topicCaveat({ key, value, source }: Synonym, otherEntry: OtherEntry): s
   const needed = source === DYNAMIC_TOPIC_CONFIG && value !== '-1' ? NEEDED_POLICY.get(key) : undefined;
   if (needed === undefined) return null;
   return otherEntry('cleanup.policy')?.value === (needed === 'delete' ? 'compact' : 'delete')
-    ? `not used without cleanup.policy=${needed}`
+    ? `this setting has no effect without cleanup.policy=${needed}`
     : null;
 }
 

@@ -61,7 +61,8 @@ export function valuesMessage({ resource, key, from, to, edit, isSecret }: Chang
 
 /** What a request asked for, without the value that it set: `deleted retention.ms`, `appended compact to cleanup.policy`. */
 export function editMessage({ key, op, value }: ConfigEdit, config: Message): Message {
-  if (op === 'REPLACE_ALL') return value === null ? message`left ${config} out of an AlterConfigs` : message`set ${config} by AlterConfigs`;
+  if (op === 'REPLACE_ALL')
+    return value === null ? message`deleted ${config} by leaving it out of an AlterConfigs` : message`set ${config} by AlterConfigs`;
   if (op === 'APPEND') return message`appended ${valueMessage(key, value ?? '')} to ${config}`;
   if (op === 'SUBTRACT') return message`removed ${valueMessage(key, value ?? '')} from ${config}`;
   return message`${op === 'DELETE' ? 'deleted' : 'set'} ${config}`;

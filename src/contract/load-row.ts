@@ -65,9 +65,9 @@ export function shareText({ share }: LoadRow): string {
   return share < 0.005 ? '<1 %' : `${Math.round(share * 100)} %`;
 }
 
-/** `of 190 clients, without 1.2 MB of replication` */
+/** `190 clients seen; replication (1.2 MB) is not counted` */
 export function loadNote(rows: readonly LoadRow[]): string {
   const replicated = rows.find(({ measure }) => measure === 'responseBytes')?.replication ?? 0;
-  const clients = `of ${many(rows[0]?.totalClients ?? 0, 'client')}`;
-  return `${clients}, without ${replicated === 0 ? '' : `${bytesText(replicated)} of `}replication`;
+  const clients = many(rows[0]?.totalClients ?? 0, 'client');
+  return `${clients} seen; replication${replicated === 0 ? '' : ` (${bytesText(replicated)})`} is not counted`;
 }

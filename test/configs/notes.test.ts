@@ -65,7 +65,7 @@ for (const [title, resource, key, value, source, others, expected] of [
     '5',
     OF_TOPIC,
     { 'cleanup.policy': 'compact' },
-    'not used without cleanup.policy=delete',
+    'this setting has no effect without cleanup.policy=delete',
   ],
   ['retention with both policies', topic, 'retention.ms', '5', OF_TOPIC, { 'cleanup.policy': 'compact,delete' }, null],
   ['elections at a node of unknown roles', topic, ELECTIONS, 'true', DYNAMIC, {}, 'counts only if this broker is the controller'],

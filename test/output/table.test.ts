@@ -47,6 +47,6 @@ test('a column with one value moves beside the title on a terminal, and stays in
     rows: ['a', 'b'].map((topic) => [cell('billing'), cell(topic)]),
     legend: [cell('A sentence.')],
   };
-  t.is(new TablePrinter(80, plain).print(table), 'Lag  all rows: group billing\n  topic\n  a\n  b\n  A sentence.\n');
+  t.is(new TablePrinter(80, plain).print(table), 'Lag  group billing\n  topic\n  a\n  b\n  A sentence.\n');
   t.is(new TablePrinter(null, plain).print(table), 'Lag\n  group    topic\n  billing  a\n  billing  b\n  A sentence.\n');
 });

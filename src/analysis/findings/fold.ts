@@ -147,10 +147,10 @@ function firstAndOthers(first: Linked, others: readonly Finding[]): OwnFields {
   const [subjects, restSubjects] = [newSubjects(about, others), newSubjects(about, rest, MAX_NAMED)];
   const more = (findings: readonly Finding[]) => say.counted(findings.length, 'more similar finding');
   return {
-    title: message`${title}; ${subjects ? message`similar for ${subjects}` : more(others)}`,
+    title: message`${title} (${subjects ? message`also ${subjects}` : message`and ${more(others)}`})`,
     text: [
       ...sentencesOf(first),
-      ...others.slice(0, others.length - rest.length).map((each) => message`a similar finding: ${each.title}`),
+      ...others.slice(0, others.length - rest.length).map((each, at) => (at === 0 ? message`similarly, ${each.title}` : each.title)),
       rest.length > 0 && message`"summary --full" lists ${more(rest)}${restSubjects ? message`, about ${restSubjects}` : ''}`,
     ],
     probableCause: null,

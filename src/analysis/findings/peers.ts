@@ -89,10 +89,11 @@ export function comparedWithPeer<Candidate>(
     .reduce((best, other) => (other.distance < best.distance ? other : best));
   const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);
   const [own, theirs] = [differences.map((each) => each.own), differences.map((each) => each.theirs)];
+  const name = asPeer(nameOf(peer, hasSameId));
   return [
-    message`${asPeer(nameOf(peer, hasSameId))} ${success(peer)}${when === null ? '' : plain(` ${when}`)}`,
+    message`${name} ${success(peer)}${when === null ? '' : plain(` ${when}`)}`,
     differences.length > 0 &&
-      message`it used ${say.listed(theirs.slice(0, MAX_DIFFERENCES))}, while ${failedName(failed, hasSameId)} used ${say.listed(own.slice(0, MAX_DIFFERENCES))}`,
+      message`${name} used ${say.listed(theirs.slice(0, MAX_DIFFERENCES))}, while ${failedName(failed, hasSameId)} used ${say.listed(own.slice(0, MAX_DIFFERENCES))}`,
   ];
 }
 

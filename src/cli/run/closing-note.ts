@@ -4,6 +4,17 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import { recordUnreadTexts } from '../../contract/unread-words.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 
+/** Words for the codes that would otherwise seem to be about the whole capture. */
+const WARNING_WORDS: Partial<Record<DiagnosticCode, string>> = {
+  'not-kafka': 'some connections are not plaintext Kafka',
+  'version-unsupported': 'some requests have an unsupported version',
+  'sensitive-value-exposed': 'a secret was sent in plain text',
+};
+
+function warningText(code: DiagnosticCode): string {
+  return WARNING_WORDS[code] ?? `some packets have the warning ${code}`;
+}
+
 /** Collects the results of a run's passes for the brief note that replaces warnings and the closing summary on a terminal. */
 export class ClosingNote {
   readonly #records: SummaryRecord[] = [];
@@ -35,10 +46,10 @@ export class ClosingNote {
     return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
   }
 
-  /** The totals that were read, and the codes of unprinted warnings. Null if there are neither. */
+  /** The totals that were read, and the unprinted warnings. Null if there are neither. */
   statusLine(): string | null {
     const codes = [...this.#warnings].filter((code) => !this.#reported.has(code));
-    const warnings = codes.length === 0 ? null : `warnings: ${codes.join(', ')} (see --verbose)`;
+    const warnings = codes.length === 0 ? null : `warning: ${codes.map(warningText).join('; ')} (see --verbose)`;
     return [this.#totals, warnings].filter((part) => part !== null).join('; ') || null;
   }
 }

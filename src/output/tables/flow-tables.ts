@@ -293,9 +293,12 @@ function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLi
       { heading: 'bytes', isNumber: true, cell: ({ volume }) => (volume ? size(volume.bytes, cells) : null) },
       { heading: 'over time', cell: ({ volume }) => (volume ? cells.good(sparkline(volume.bytesOverTime)) : null) },
       extra('transactions', transactionsText),
-      { ...extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)), ifSame: (acks) => `acks=${acks}` },
+      { ...extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)), ifSame: (acks) => `producers use acks=${acks}` },
       extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
-      { ...extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)), ...(isOneHost && { ifSame: (host) => `on ${host}` }) },
+      {
+        ...extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)),
+        ...(isOneHost && { ifSame: (host) => `clients are on ${host}` }),
+      },
       { ...extra('codec', (row) => row.compression), ifSame: (codec) => (codec === 'none' ? 'no compression' : `codec ${codec}`) },
       extra('records/batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
       extra('principal', (row) => row.principal),
@@ -307,8 +310,7 @@ function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLi
     flows.some(({ recordsAborted }) => recordsAborted) && '"records" includes the aborted ones, which read_committed consumers drop.',
     flows.some((row) => row.deliveries?.deliveredAgain) && '"again": records that the share group had been given before.',
   ].flatMap((text) => (text ? cells.muted(text) : []));
-  const hasTotals = topics.some(({ total }) => total && total.producerCount > 0);
-  return { ...table, note: [hasTotals && "a topic's line sums its producers", table.note].filter(Boolean).join('; '), legend };
+  return { ...table, legend };
 }
 
 function transactionsText({ transactions }: FlowRow): string | null {
@@ -344,7 +346,7 @@ function errorTable(topics: readonly TopicFlows[], cells: Cells): Table {
   const columns: ColumnOf<(typeof lines)[number]>[] = [
     { heading: 'topic', ifSame: (topic) => `topic ${topic}`, cell: ({ flow }) => cells.subject(topicText(flow)) },
     { heading: 'client', ifSame: (client) => `client ${client}`, cell: ({ client }) => cells.plain(client) },
-    { heading: 'role', isExtra: true, ifSame: (role) => role, cell: ({ flow }) => cells.muted(flow.role) },
+    { heading: 'role', isExtra: true, ifSame: (role) => `only ${role}s`, cell: ({ flow }) => cells.muted(flow.role) },
     { heading: 'error', cell: ({ flow, error }) => errorCell(flow, error, cells) },
     { heading: 'count', isNumber: true, cell: ({ times }) => cells.count(times) },
   ];

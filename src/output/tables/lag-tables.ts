@@ -69,7 +69,7 @@ export function lagTable(rows: readonly LagRow[], cells: Cells): Table {
 /** Explains the offsets that a group no longer uses, and those from which it resumed. */
 function offsetSentences(rows: readonly GroupRow[]): string[] {
   const sentences = rows.flatMap(({ group, topic, isUnsubscribed, resumedAfter }) => {
-    if (isUnsubscribed) return `No member of group ${group} subscribes to ${topic}. That lag counts from old commits.`;
+    if (isUnsubscribed) return `No member of group ${group} subscribes to ${topic}, so nothing reduces that lag.`;
     if (!resumedAfter) return [];
     const commits = `had committed all ${countText(resumedAfter)} offsets of ${topic} before it started`;
     return `Group ${group} ${commits}. So auto.offset.reset did not apply, and it had nothing to read.`;
@@ -104,7 +104,7 @@ function timeColumns(cells: Cells): ColumnOf<LagMembers>[] {
 function timeLegend(rows: readonly LagMembers[], cells: Cells): Cell[] {
   const has = (holds: (row: LagMembers) => unknown, text: string) => (rows.some(holds) ? [cells.muted(text)] : []);
   return [
-    ...has((row) => isMinimum(row) && !row.lastKnown, '">": the capture shows only this much of the time lag. It may be far longer.'),
+    ...has((row) => isMinimum(row) && !row.lastKnown, 'A time lag with ">" is a minimum. The real one may be far longer.'),
     ...has((row) => row.lastKnown && !row.isShareGroup, '"as of": the capture can\'t show the group\'s commits after this time.'),
     ...has((row) => row.isShareGroup, "A share group's lag is the one that the broker reported."),
   ];

@@ -10,7 +10,7 @@ export function loadTable(rows: readonly LoadRow[], cells: Cells): Table {
     { heading: 'share', isNumber: true, cell: (row) => cells.plain(shareText(row)) },
     { heading: 'amount', isNumber: true, isExtra: true, cell: (row) => cells.plain(amountText(row.measure, row.amount)) },
     { heading: 'API', cell: ({ apiName }) => (apiName === null ? null : cells.plain(apiName)) },
-    { heading: 'service', cell: (row) => cells.subject(row.service) },
+    { heading: 'client', cell: (row) => cells.subject(row.service) },
   ];
   return { ...tableOf(LOAD_TITLE, rows, columns, cells), note: loadNote(rows) };
 }

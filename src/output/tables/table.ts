@@ -103,7 +103,7 @@ function withoutSameColumns(table: Table): Table {
   const isKept = (_: unknown, index: number) => words[index] === undefined;
   return {
     ...table,
-    note: [same && `all rows: ${same}`, table.note].filter(Boolean).join('; '),
+    note: [same, table.note].filter(Boolean).join('; '),
     columns: table.columns.filter(isKept),
     prose: words.at(-1) === undefined && (table.prose ?? false),
     rows: table.rows.map((row) => row.filter(isKept)),

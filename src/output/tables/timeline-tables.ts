@@ -270,8 +270,8 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
       request(cause, `${actionText(cause, cause.key, row)} on ${resourceText(cause.resourceTypeName, cause.resourceName)}`),
     ),
   ];
-  const showsNewSource =
-    effect === 'changed' && to.sourceName !== null && from.source !== to.source && (from.value === to.value || causes.length === 0);
+  const isValueExplained = from.value !== to.value && [...by, ...inherited].some((cause) => !isRemoval(cause));
+  const showsNewSource = effect === 'changed' && to.sourceName !== null && from.source !== to.source && !isValueExplained;
   const text = [
     causes.length > 0 ? listText(causes) : unrequestedText(row, cells),
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
@@ -294,8 +294,13 @@ function unrequestedText(row: HistoryRow, cells: Cells): string {
   return `changed by a request that is not in the capture, ${when}`;
 }
 
-function actionText({ apiName, op, value }: CauseMembers, config: string, row: HistoryRow): string {
+function isRemoval({ op, value }: CauseMembers): boolean {
+  return op === 'DELETE' || (op === 'REPLACE_ALL' && value === null);
+}
+
+function actionText(cause: CauseMembers, config: string, row: HistoryRow): string {
+  const { apiName, op, value } = cause;
   if (apiName === 'CreateTopics') return isInitial(row) ? 'created the topic' : 'created the topic again';
   const override = row.effect === 'unknown' ? 'the override, if there was one' : 'the override';
-  return messageText(editMessage({ key: row.key, op, value }, plain(op === 'DELETE' && config === 'it' ? override : config)));
+  return messageText(editMessage({ key: row.key, op, value }, plain(isRemoval(cause) && config === 'it' ? override : config)));
 }

@@ -10,7 +10,8 @@ import { idOf } from '../traffic-lab.ts';
 
 const NO_COORDINATOR = 'test/data/findings/group-has-no-coordinator.pcap.gz';
 const OFFLINE_DIR = 'test/data/findings/one-log-dir-is-offline.pcap.gz';
-const CHAIN = /coordinator of group "dispatch" is the leader of partition 0 of topic "__consumer_offsets", .* only replica on broker 2/;
+const CHAIN =
+  /Group "dispatch" needs the leader of partition 0 of topic "__consumer_offsets" as its coordinator, .* only replica on broker 2/;
 
 // In Java, the hash codes are 97, -1220935195, Integer.MIN_VALUE and 1772899.
 for (const [id, partition] of [

@@ -79,7 +79,7 @@ test('summary shows the shares of the load only for many clients', async (t) => 
       (await runInProcess(['summary', '--no-color', scratchFile(t, name, captureOf(...connections))], { columns: 100, rows: 50 })).stdout,
     );
   const screen = await screenOf('many.pcap', busy);
-  t.regex(screen, /Largest shares of the load {2}of 33 clients, without [\d.]+ kB of replication\n/);
+  t.regex(screen, /Largest shares of the load {2}33 clients seen; replication \([\d.]+ kB\) is not counted\n/);
   t.regex(screen, /response bytes +\d+ % {2}Metadata +"producer-1" .* mostly\s+10\.0\.1\.100\n/);
   t.notRegex(screen, /unusual ones first/);
   t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Largest shares/);

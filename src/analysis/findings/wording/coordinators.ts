@@ -12,6 +12,6 @@ export function missingCoordinatorSentence(missing: MissingCoordinator): Message
   const { partition, replicas } = missing;
   const where =
     replicas.length > 0 && message`has ${replicas.length === 1 ? 'its only replica' : 'its replicas'} on ${say.brokers(replicas)}`;
-  const role = message`the coordinator of ${coordinatedName(missing)} is the leader of ${say.partitions([partition])}`;
+  const role = message`${coordinatedName(missing)} needs the leader of ${say.partitions([partition])} as its coordinator`;
   return say.joined(' and ', message`${role}, but that partition was offline`, where);
 }

@@ -1,11 +1,11 @@
 import type { NonEmpty } from '../../../base/collections.ts';
-import { indexed, isNonEmpty } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { indexed, isNonEmpty, maxOf } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { Server } from '../../../origin/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
-import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
@@ -24,6 +24,7 @@ import { describeWaits } from './shared/wait-finding.ts';
 
 /** Fewer late responses may come from a broker that was busy for a moment. */
 const MIN_RESPONSES = 5;
+const MIN_QUEUED_MILLIS = 1000;
 /** A healthy broker responds to these APIs within milliseconds. Admin operations may legitimately take longer. */
 const promptApis = apiKeysOf(
   'Produce',
@@ -122,10 +123,11 @@ function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, 
     title: message`${say.counted(group.length, 'response')} from ${words.titleBrokers} ${words.were} delayed by ${words.duration}`,
     text: [
       message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
+      queuedSentence(group),
       message`this affected ${words.clients}`,
       lacksTcpEvidence(cluster, server)
         ? NO_TCP_EVIDENCE
-        : needIsr && followed.every(Boolean) && message`a slow follower can also cause this, because these requests wait for the whole ISR`,
+        : needIsr && followed.every(Boolean) && message`these requests wait for the whole ISR, so the leader or a follower may be slow`,
     ],
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,
@@ -134,6 +136,14 @@ function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, 
       ? [slowFollower]
       : [...outageAround(cluster, group), ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
   };
+}
+
+/** Latency tables also count the time behind earlier requests, so their maximum can be well above the longest delay. */
+function queuedSentence(group: NonEmpty<Wait>): Message | null {
+  // The latency of a Fetch also has the wait that it allowed.
+  const latency = maxOf(group, ({ origin, until }) => (origin.apiKey === FETCH ? 0 : elapsed(origin.first, until)));
+  if (latency < maxOf(group, ({ millis }) => millis) + MIN_QUEUED_MILLIS) return null;
+  return message`requests also queued behind earlier ones, so clients waited up to ${say.duration(latency)} in total`;
 }
 
 /**

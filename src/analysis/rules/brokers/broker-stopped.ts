@@ -80,7 +80,7 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
       title: message`${broker} ${isFollower ? 'left the ISR and stopped replicating' : 'handed over leaderships and stopped'}`,
       text: [
         isFollower
-          ? message`${listener} left the ISR while it still fetched as a follower, and then closed its connection`
+          ? message`${listener} first left the ISR, and then stopped fetching from the leader and closed its connection`
           : message`${listener} redirected clients to other leaders, and then closed all its connections`,
       ],
       probableCause: message`the stop was a controlled shutdown`,

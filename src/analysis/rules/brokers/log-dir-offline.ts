@@ -45,7 +45,7 @@ function describe(cluster: Cluster, broker: Broker, dirs: NonEmpty<OfflineLogDir
       message`in DescribeLogDirs, ${say.listener(cluster, origin.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
       partitions.size > 0 && message`the broker is listed as an offline replica of ${say.partitions([...partitions])}`,
       back === null
-        ? message`the broker is running, but uses a failed directory again only after a restart`
+        ? message`the broker is running, but a failed directory stays offline until the broker is restarted`
         : message`a later response had no error for ${isOne ? 'it' : 'them'}`,
       message`the capture does not show why ${isOne ? 'the directory' : 'they'} failed`,
     ],

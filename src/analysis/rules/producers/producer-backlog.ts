@@ -66,10 +66,10 @@ export const producerBacklog: Rule = {
   sumUp(findings, cluster) {
     const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => cluster.clients.of(id, host));
     const [first, ...others] = byService(cluster, clients, (client) => client);
-    const services = first && others.length === 0 ? first.id : say.counted(others.length + 1, 'service');
+    const who = first && others.length === 0 ? first.id : say.counted(new Set(clients).size, 'client');
     const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
     return {
-      title: message`the producers of ${services} built up a backlog of up to ${growth}`,
+      title: message`producer backlogs delayed the records of ${who} by up to ${growth}`,
       text: [message`records of ${say.clients(clients, MAX_NAMED_SERVICES)} waited longer and longer for their acknowledgment`],
     };
   },

@@ -87,7 +87,7 @@ test('late responses are related to followers only if the topic has some', async
   ];
   t.regex(
     (await textsOf('answers-slow', slow(hasTwo))).join(),
-    /A slow follower can also cause this, because these requests wait for the whole ISR\.$/,
+    /These requests wait for the whole ISR, so the leader or a follower may be slow\.$/,
   );
   t.regex((await textsOf('answers-slow', slow([1, [1], [1]]))).join(), /This affected client "shop"\.$/);
   const [finding] = await findingsIn(recording('slow-broker-without-followers'));
