@@ -20,7 +20,7 @@ async function shownLines(command: string, pager = `sed 's/^/${PAGED}/'`): Promi
   return stripVTControlCharacters(sent).replaceAll(BAR, '').trimEnd().split('\n');
 }
 
-for (const command of ['', 'summary ', 'explain DescribeConfigs # ', '--help # ']) {
+for (const command of ['', 'summary --full ', 'explain DescribeConfigs # ', '--help # ']) {
   linuxTest(`kafka-dissect ${command}prints more than a screen: all of it is paged, and warnings follow`, async (t) => {
     const lines = await shownLines(`kafka_dissect ${command}${CAPTURE}`);
     const paged = lines.filter((line) => line.startsWith(PAGED));
