@@ -78,7 +78,7 @@ function electionCaveat(otherEntry: OtherEntry): string | null {
   return roles.includes('controller') ? null : CONTROLLER_DECIDES;
 }
 
-const CONTROLLER_DECIDES = "the controller's value counts, not this broker's";
+const CONTROLLER_DECIDES = 'has no effect on this broker: the controller uses its own value';
 const ONLY_AUTOMATIC = "used only for automatically created topics; other new topics get the controller's value";
 
 /** Keys that a KRaft controller reads from its own configuration (`ControllerServer`, `ControllerApis`, `ConfigurationControlManager`). */

@@ -49,7 +49,7 @@ export interface Section<Text = Message> {
   readonly prose?: boolean | 'below';
   /** Set on a section that has nothing to show: what it would list, in the plural. A page names all of these in one sentence. */
   readonly absent?: string;
-  /** It follows a list of findings. If it is absent, its sentence must not read as if nothing were wrong. */
+  /** Set on the section of errors: whether it follows a list of findings. If so, and it is absent, its sentence must not read as if nothing were wrong. */
   readonly followsFindings?: boolean;
 }
 
@@ -78,10 +78,11 @@ export function isBlank({ absent, rows = [], facts = [], note }: Section<readonl
   return absent !== undefined || (rows.length + facts.length === 0 && !note?.length);
 }
 
-/** `No unusual errors, admin changes or reads were seen.` */
+/** `No unusual errors were seen. No admin changes or reads were seen.` Errors stand apart, so that "unusual" applies only to them. */
 export function absenceText(absent: readonly Pick<Section, 'absent' | 'followsFindings'>[]): string {
-  const nouns = absent.map((section) => section.absent);
-  const last = nouns.pop();
+  const nouns = absent.flatMap((section) => section.absent?.split(' or ') ?? []);
+  const errors = nouns.splice(0, absent[0]?.followsFindings === undefined ? 0 : 1);
   const start = absent[0]?.followsFindings ? 'Apart from these findings, no' : 'No';
-  return `${start} ${nouns.length > 0 ? `${nouns.join(', ')} or ${last}` : last} were seen.`;
+  const others = [nouns.slice(0, -1).join(', '), nouns.at(-1)].filter(Boolean).join(' or ');
+  return [...errors.map((noun) => `${start} ${noun} were seen.`), ...(others ? [`No ${others} were seen.`] : [])].join(' ');
 }

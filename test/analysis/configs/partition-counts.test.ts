@@ -42,7 +42,7 @@ const firstPage = (at: number, count: number) =>
 
 const fileOf = (t: ExecutionContext, connections: readonly ScriptedConnection[]) => scratchFile(t, 'a.pcap', captureOf(...connections));
 const UNSEEN =
-  'Brokers listed 3 partitions for topic "orders", and later 4. The capture has no accepted CreatePartitions request for this change.';
+  'Brokers listed 3 partitions for topic "orders", and later 4. The capture does not show a CreatePartitions request that made this change.';
 
 const CASES: readonly (readonly [about: string, connections: ScriptedConnection[], texts: string[]])[] = [
   ['a higher count in Metadata', [atBroker(1, listing(0, 3), listing(5, 4))], [UNSEEN]],

@@ -208,7 +208,7 @@ const cellCases: CellCase[] = [
     'the records before the fetch offset are counted apart',
     ORDERS,
     [consumerConnection(fetch(0, { 'orders-0': { fetchOffset: 95 } }, { 'orders-0': { highWatermark: 100, records: [batch(100)] } }))],
-    { Readers: [{ records: '100', discarded: '95' }] },
+    { Readers: [{ records: '100', 'of which discarded': '95' }] },
   ],
   [
     'the last offset read is not that of a transaction marker',
@@ -223,7 +223,7 @@ const cellCases: CellCase[] = [
         ),
       ),
     ],
-    { Offsets: [{ 'read to': '4' }] },
+    { Offsets: [{ 'last offset read': '4' }] },
   ],
   [
     'a client id in two groups has the offsets of each',
@@ -262,7 +262,7 @@ const cellCases: CellCase[] = [
     '--until gives the last offset read of that time',
     [...BILLING, '--until', '+9s'],
     grows,
-    { Offsets: [{ 'assigned to': 'nobody in the capture' }, { 'read to': '14' }] },
+    { Offsets: [{ 'assigned to': 'nobody in the capture' }, { 'last offset read': '14' }] },
   ],
   [
     '--since gives the offsets of that time',
@@ -320,19 +320,19 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the keys of a reader that is far behind another are counted',
     ORDERS,
     [consumerConnection(reads(0, 90, 5, 95)), connectionOnPort('backfill', 1, reads(1, 0, 40, 95))],
-    /no key in 45$/m,
+    /45 records \w+; none has a key$/m,
   ],
   [
     'the keys of two retried batches are counted once',
     ORDERS,
     [shop(idempotent(0, 0), idempotent(1, 10), idempotent(2, 0), idempotent(3, 10))],
-    /no key in 20$/m,
+    /20 records [^;]+; none has a key$/m,
   ],
   [
     'the lag in time of a record that is older than the capture is unknown',
     BILLING,
     [consumerConnection(member, reads(1, 0, 5, 900), commits(2, 5), heartbeat(9), commits(10, 5))],
-    / 895 +unknown \(≥ 9 s\)/,
+    / 895 +≥ 9 s, maybe far more/,
   ],
   [
     'a page has no caveat if all leaders are in the capture',
@@ -363,7 +363,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'a broker that may have been reached at another address is not called absent',
     ORDERS,
     [shop(ordersMetadata(0, { host: 'kafka-N' }), heartbeat(1))],
-    /unless at an address whose node id was not seen: 10\.0\.0\.1:9092/,
+    /may be missing: the capture doesn't show which broker is at 10\.0\.0\.1:9092/,
   ],
   [
     'a log that grows without a writer says that the writer is not in the capture',

@@ -36,8 +36,11 @@ test.serial('a value that was set after the last response is marked, and --until
   const script = [describe(0, 'topic:orders', [set('retention.ms', '1000')]), alter(5, 'topic:orders', [['retention.ms', 0, '2000']])];
   t.regex(textOf(await page(t, ORDERS, { script }), 'Configs'), /retention\.ms 2000 \(2 s\) set on the topic, not read back/);
   const earlier = await page(t, [...ORDERS, '--until', '+3s'], { script });
-  t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic How long/);
-  t.regex(earlier, /^Findings +none, which does not rule out a problem.*\nNo unusual errors, admin changes, writes or reads were seen\.$/m);
+  t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic A segment is deleted/);
+  t.regex(
+    earlier,
+    /^Findings +none, which does not rule out a problem.*\nNo unusual errors were seen\. No admin changes, writes or reads were seen\.$/m,
+  );
 });
 
 test.serial('NDJSON has a lastValue row for each resource and key', async (t) => {
@@ -74,7 +77,8 @@ const keyed = (offset: number, ...records: [key: string | null, value: string | 
 };
 const FIRST = keyed(0, ['secret-key', 'secret-value'], ['b', null], [null, '']);
 const SECOND = keyed(0, ['secret-key', 'v'], ['c', 'v']);
-const KEY_COUNTS = /: no key in 1, null value in 1, empty value in 1, 3 distinct keys, 1 key in several partitions$/;
+const KEY_COUNTS =
+  /; 1 has no key, 1 has a null value, 1 has an empty value; they have 3 distinct keys, and 1 key went to several partitions$/;
 
 test.serial(
   'the keys and values that were written are counted, without those of other topics or refused batches, and none is printed',
@@ -96,7 +100,7 @@ test.serial('without a producer, each fetched offset is counted once', async (t)
   const script = range(2).map((second) => fetch(second, { 'orders-0': {}, 'orders-1': {} }, answered));
   const text = await page(t, ORDERS, { script });
   t.regex(textOf(text, 'Keys and values'), KEY_COUNTS);
-  t.regex(textOf(text, 'Keys and values'), /of 5 records read/);
+  t.regex(textOf(text, 'Keys and values'), / 5 records read;/);
 });
 
 test.serial('new batches with a used sequence number are told apart from an idempotent retry', async (t) => {
@@ -131,7 +135,7 @@ for (const [title, asked, began] of beginnings) {
     const text = await page(t, ['--group', 'billing'], consumerConnection(member, [...asked], reads(1, 20, 5, 30), commits(3, 25)));
     t.like(tableOf(text, 'Offsets')[0], {
       'read from': began,
-      'read to': '24',
+      'last offset read': '24',
       'log end': '30',
       lag: '5',
       'assigned to': 'reader',
@@ -254,7 +258,7 @@ test.serial('connections are counted by what became of them', async (t) => {
 
 test.serial('below a finding, a page does not read as if nothing were wrong', async (t) => {
   const text = await page(t, ['--client-id', 'reader'], writer, consumerConnection(everySecond(10, keepsUp)));
-  t.regex(text, /stopped fetching .*\n+Apart from these findings, no unusual errors or admin changes were seen\.$/m);
+  t.regex(text, /stopped fetching .*\n+Apart from these findings, no unusual errors were seen\. No admin changes were seen\.$/m);
 });
 
 test.serial('a client that neither wrote nor read says so, and the quota that applies to it is shown', async (t) => {
@@ -264,7 +268,7 @@ test.serial('a client that neither wrote nor read says so, and the quota that ap
     connectionFrom('admin', [quota(0, 'request_percentage', 5)]),
     connectionFrom('shop', [ordersMetadata(1)]),
   );
-  t.regex(text, /^Apart from these findings, no unusual errors or records were seen\.$/m);
+  t.regex(text, /^Apart from these findings, no unusual errors were seen\. No writes or reads were seen\.$/m);
   t.regex(textOf(text, 'ACLs and quotas'), /quota request_percentage of client-id "shop" is 5.* Of those seen, this one applies\./);
 });
 

@@ -19,7 +19,7 @@ export function brokerHostSentence(cluster: Cluster, alike: NonEmpty<Connection>
   const mayBeController = broker.nodeId === null && hasKafkaPort(server.address);
   return say.joined(
     ', and ',
-    message`the source is the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
+    message`the connections came from the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
     mayBeController && plain('the destination is not a known broker, so it may be a controller'),
   );
 }
@@ -28,7 +28,8 @@ export const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes ==
 
 export function beginningOf(connection: Connection): string {
   const { clientBytes, clientFirstBytes: bytes } = connection;
-  if (clientBytes === 0) return wasIdle(connection) ? 'after being idle since the start of the capture' : 'before the client sent anything';
+  if (clientBytes === 0)
+    return wasIdle(connection) ? 'after being idle since the start of the capture' : 'before any data was sent to the server';
   return isProxyHeader(bytes)
     ? 'after a PROXY protocol header'
     : isTls(bytes)
@@ -38,7 +39,7 @@ export function beginningOf(connection: Connection): string {
 
 function outcomeText(alike: NonEmpty<Connection>): Message {
   const [{ outcome }] = alike;
-  if (outcome === 'refused') return plain('refused');
+  if (outcome === 'refused') return plain('refused by the destination');
   if (outcome === 'unanswered')
     return message`no answer to ${say.counted(
       sumOf(alike, ({ attempts }) => attempts),

@@ -21,7 +21,7 @@ export function increaseMessage(alike: NonEmpty<PartitionIncrease>): Message {
 /** What the capture shows of how the count changed. */
 export function increaseSourceSentences([{ from, to }]: NonEmpty<PartitionIncrease>): Sentences {
   return [
-    message`the capture has no accepted CreatePartitions request for this change`,
+    message`the capture does not show a CreatePartitions request that made this change`,
     !hasSameId(from, to) && message`without topic ids to compare, a topic that was deleted and created again would look the same`,
   ];
 }

@@ -19,6 +19,8 @@ const contentErrors = errorCodesOf(
   ...['INVALID_RECORD', 'INVALID_TIMESTAMP', 'CORRUPT_MESSAGE', 'UNSUPPORTED_COMPRESSION_TYPE', 'OFFSET_OUT_OF_RANGE'],
   ...['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION', 'OFFSET_METADATA_TOO_LARGE', 'INVALID_COMMIT_OFFSET_SIZE'],
 );
+/** A member doesn't retry after these: it joins its group again (`AbstractCoordinator`). */
+const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
 /** An error that came back after successes has stopped once it stays away this many times as long as it ever did. */
 const QUIET_FACTOR = 2;
 
@@ -62,13 +64,15 @@ export function outcomeSentence(cluster: Cluster, failures: NonEmpty<Failure>, e
   const isRetried = dataPathApis.has(failures[0].origin.apiKey);
   // A client that retries, but not here, may have succeeded at a broker that isn't captured, or with a new topic id.
   const mayHaveMovedOn = isRetried && elapsed(last, end) > RECOVERY_MILLIS;
+  const needsRejoin = rejoinErrors.has(failures[0].code);
   if (series.every(hasFailedAgain)) {
     const when = beforeEnd(cluster, last, end);
+    if (mayHaveMovedOn && needsRejoin) return message`the last of these errors came ${when}`;
     return mayHaveMovedOn
       ? message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`
       : message`the error was still there at the last attempt, ${when}`;
   }
-  return isRetried ? plain('the capture does not show whether a later retry succeeded') : null;
+  return isRetried && !needsRejoin ? plain('the capture does not show whether a later retry succeeded') : null;
 }
 
 /** An earlier episode of the same error may have no recovery of its own. */

@@ -38,6 +38,8 @@ const Rank = { explaining: 5, own: 4, inherited: 3, always: 2, static: 1, defaul
 /** Without `--full`, an index shows this many times the rows of other sections, and this many names in a row. */
 const INDEX_ROWS_FACTOR = 3;
 const MAX_NAMES = 12;
+/** Fewer static configs of a broker stay in one table with its other configs. */
+const MIN_STATIC_ROWS = 8;
 /** `LogLevelConfig.VALID_LOG_LEVELS` */
 const LOG_LEVELS = /^(FATAL|ERROR|WARN|INFO|DEBUG|TRACE|OFF)$/;
 
@@ -117,8 +119,13 @@ function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | 
  * The configs of one resource: those that explain a symptom, its overrides, and the defaults that decide most. With `--full`, also all
  * others. With `--key`, those keys instead.
  */
-export function configSection(facts: PageFacts, configured: Configured | undefined, title = 'Configs'): Section {
-  const all = configured ? valuesOf(facts, configured) : [];
+export function configSection(
+  facts: PageFacts,
+  configured: Configured | undefined,
+  title = 'Configs',
+  isIncluded = (_: LastValue) => true,
+): Section {
+  const all = configured ? valuesOf(facts, configured).filter(isIncluded) : [];
   const symptoms = configured ? symptomsOf(facts, configured) : [];
   const explanations = symptoms.flatMap((each) => each.sentences);
   if (configured === undefined || all.length === 0) return table(facts, title, [], [], { note: plain('not seen'), facts: explanations });
@@ -162,6 +169,16 @@ export function configSection(facts: PageFacts, configured: Configured | undefin
         last.caveat !== null || rank === Rank.explaining ? 'notable' : isOverride(type, last) ? undefined : 'muted',
     },
   );
+}
+
+/** On a terminal, many static configs get a table of their own. It needs no column for the source, so that long values fit. */
+export function brokerConfigSections(facts: PageFacts, configured: Configured | undefined): Section[] {
+  const whole = configSection(facts, configured);
+  if (configured === undefined || !facts.style.width || whole.facts?.length) return [whole];
+  const isStatic = ({ source }: LastValue) => source === STATIC_BROKER_CONFIG;
+  const ofFile = configSection(facts, configured, 'Static configs', isStatic);
+  const others = configSection(facts, configured, 'Configs', (last) => !isStatic(last));
+  return others.rows?.length && (ofFile.rows?.length ?? 0) >= MIN_STATIC_ROWS ? [others, ofFile] : [whole];
 }
 
 /** The loggers whose level differs from that of their nearest ancestor. A broker doesn't say whether a level is set or inherited. */

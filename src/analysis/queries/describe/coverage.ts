@@ -59,7 +59,7 @@ function noRequestSentence(facts: PageFacts, brokers: Message): Message {
   const unidentified = [...facts.clientsByBroker.keys()].filter(({ nodeId }) => nodeId === null);
   if (unidentified.length === 0) return message`the capture has no request to ${brokers}`;
   const addresses = say.listed(unidentified.flatMap(({ servers }) => servers.map(say.server)));
-  return message`the capture has no request to ${brokers}, unless at an address whose node id was not seen: ${addresses}`;
+  return message`requests to ${brokers} may be missing: the capture doesn't show which broker is at ${addresses}`;
 }
 
 /** Names those of the brokers whose clients' requests are not in the capture. `nameOf` words some of them. */
@@ -128,5 +128,7 @@ export function damageCaveat(usages: PageFacts['usages']): Message | false {
 export function guessedNameCaveats(flows: readonly Flow[]): Sentences {
   return unique(flows, ({ topic }) => topic)
     .filter((topic) => topic.hasGuessedName)
-    .map((topic) => message`${say.topic(topic)} is probably ${typed('topic', topic.likely.name)}, judging by its consumer's group`);
+    .map(
+      (topic) => message`${say.topic(topic)} is probably ${typed('topic', topic.likely.name)}, since its reader's group uses that topic`,
+    );
 }

@@ -287,12 +287,11 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
   const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
   const discardedBy = (flow: FlowSum) => sumOf(readings(flow), ({ discarded }) => discarded);
   const parts: Column<FlowSum>[] = [
-    { heading: 'discarded', of: discardedBy, isRare: true },
-    { heading: 'read again', of: (flow) => shared(flow)?.deliveredAgain ?? rereadsOf(flow), isRare: true },
+    { heading: 'of which discarded', of: discardedBy, isRare: true },
+    { heading: 'of which read again', of: (flow) => shared(flow)?.deliveredAgain ?? rereadsOf(flow), isRare: true },
     // A broker names aborted transactions only to a consumer with read_committed.
-    { heading: 'aborted', of: ({ recordsAborted }) => (hasAborts ? (recordsAborted ?? plain('unknown')) : null) },
+    { heading: 'of which aborted', of: ({ recordsAborted }) => (hasAborts ? (recordsAborted ?? plain('unknown')) : null) },
   ];
-  const included = parts.filter((part) => rows.some(part.of)).map(({ heading }) => plain(`"${heading}"`));
   const inSeveral = unique(
     flows.filter((flow) => facts.groupsOf(flow).length > 1),
     ({ origin }) => origin.client,
@@ -318,7 +317,6 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
       compressionColumn,
     ],
     {
-      note: included.length > 0 ? message`"records" includes ${say.listed(included)}` : undefined,
       weightOf: ({ bytes }) => bytes,
       facts: [
         rows.some(discardedBy) &&

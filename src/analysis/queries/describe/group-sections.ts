@@ -20,7 +20,7 @@ import type { Member } from '../../model/members.ts';
 import { lookup, usagesAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
-import { after, clientNames, type List, listOf, name, numberRanges, table, topicName } from './table.ts';
+import { after, type Column, clientNames, type List, listOf, name, numberRanges, table, topicName } from './table.ts';
 
 const outsideCommitsToGroups = lookup(
   ({ cluster }) => commitsWithoutJoining(cluster),
@@ -48,13 +48,17 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
       {
         heading: 'subscribed to',
-        of: (member) => subscriptionOf(facts, facts.topicsOf(member)),
+        of: orNotSeen(members, (member) => subscriptionOf(facts, facts.topicsOf(member))),
         isExtra: isImplied,
         ifUnseen: 'their subscriptions',
         ifSame: isImplied ? () => plain('each subscribed to its assigned topics') : after('each subscribed to'),
       },
-      { heading: 'last assigned', of: (member) => assignmentOf(facts, facts.topicsOf(member)), ifUnseen: 'their assignments' },
-      { heading: 'joined', of: (member) => joinedText(facts, member) },
+      {
+        heading: 'last assigned',
+        of: orNotSeen(members, (member) => assignmentOf(facts, facts.topicsOf(member))),
+        ifUnseen: 'their assignments',
+      },
+      members.some(({ isNew }) => isNew) && { heading: 'joined', of: (member) => joinedText(facts, member) },
       {
         heading: 'at the end',
         of: (member) => absenceOf(facts, member) ?? plain('member'),
@@ -108,9 +112,16 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
   return seen.absent ? [described] : [seen, described];
 }
 
-/** Null for a member that joined before the capture. */
-export function joinedText(facts: PageFacts, { isNew, generation, origin }: Member): Message | null {
-  return isNew ? message`${generation > 0 ? '' : 'tried at '}${facts.when(origin.first)}` : null;
+/** Fills the gaps of a column. One without any value stays empty, so that it is left out. */
+function orNotSeen(members: readonly Member[], of: Column<Member>['of']): Column<Member>['of'] {
+  return members.some(of) ? (member) => of(member) ?? plain('not seen') : of;
+}
+
+/** A member that is first seen late, and without a join, may have joined at a coordinator outside the capture. */
+export function joinedText(facts: PageFacts, { isNew, generation, origin, sessionTimeoutMillis }: Member): Message {
+  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(origin.first)}`;
+  const isEarly = elapsed(facts.cluster.capture.start, origin.first) <= sessionTimeoutMillis;
+  return isEarly ? plain('before the capture') : message`before ${facts.when(origin.first)}`;
 }
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
@@ -163,7 +174,7 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
   // The capture shows only when a member learned of its removal.
   if (end && facts.hasHappened(end.origin.first))
-    return message`${end.how === 'left' ? 'left at' : 'removed by'} ${facts.when(end.origin.first)}`;
+    return message`${end.how === 'left' ? 'left at' : 'already removed at'} ${facts.when(end.origin.first)}`;
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
   return isOutOfSight(facts, member) || elapsed(latest.last, facts.end) > sessionTimeoutMillis
     ? message`last seen at ${facts.when(latest.last)}`

@@ -122,7 +122,7 @@ function preferenceSentences(facts: PageFacts, broker: Broker, all: readonly Bro
 /** In brackets, so that a single partition doesn't read as a count. */
 function ledList(partitions: readonly Partition[]): List | null {
   const list = numberList(partitions.map(({ index }) => index));
-  return partitions.length === 0 ? null : (most) => message`[${list(most)}]`;
+  return partitions.length === 0 ? null : (most) => message`${say.plural(partitions.length, 'partition')} ${list(most)}`;
 }
 
 /** The index has these numbers for a cluster of one broker. */
@@ -143,7 +143,7 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
     [
       { heading: 'topic', of: topicName, isName: true },
       {
-        heading: 'leads partitions',
+        heading: 'leader of',
         of: (topic) => ledList(led.get(topic) ?? []),
       },
       volumeColumn(facts, 'records in', 'recordsProduced', logsOf),

@@ -1,6 +1,6 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { type Message, message, messageText, plain } from '../../../contract/message.ts';
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -27,6 +27,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
     return { member, heartbeat, commit, fetch: lastFetchOf(facts, member), silence: silenceText(facts, member) };
   });
   const hosts = unique(members, ({ latest }) => latest.client.host);
+  const hasHostInName = (member: Member) => messageText(nameOf(member)).includes(member.latest.client.host);
   const hasRejoins = unique(members, ({ latest }) => latest.client).length < members.length;
   const millisSince = (at: PacketPosition | null | undefined) => elapsed(at ?? facts.scope.span.start, facts.end) || 0;
   return table(
@@ -35,7 +36,8 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
     rows,
     [
       { heading: 'client', of: ({ member }) => nameOf(member), ifSame: after('client') },
-      hosts.length > 1 && { heading: 'host', of: ({ member }) => say.host(member.latest.client.host), isExtra: true },
+      hosts.length > 1 &&
+        !members.every(hasHostInName) && { heading: 'host', of: ({ member }) => say.host(member.latest.client.host), isExtra: true },
       hasRejoins && { heading: 'joined', of: ({ member }) => joinedText(facts, member) },
       { heading: 'heartbeat', of: ({ heartbeat }) => (heartbeat ? facts.when(heartbeat) : NONE) },
       { heading: 'fetch', of: ({ fetch }) => (fetch ? message`${fetch.isShared ? '≤ ' : ''}${facts.when(fetch.at)}` : NONE) },

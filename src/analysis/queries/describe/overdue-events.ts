@@ -43,7 +43,7 @@ export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
       message`${requests} still had no response at the end, after up to ${say.duration(elapsed(first, end))}`,
     ]),
     ...requestEvents(cluster, justified, (requests, { first }) => [
-      message`${requests} had been in flight for up to ${say.duration(elapsed(first, end))} when the capture ended`,
+      message`${requests} had been in flight for at least ${say.duration(TIMEOUT_MILLIS)} when the capture ended, the oldest for ${say.duration(elapsed(first, end))}`,
       ahead &&
         message`an earlier ${say.api(ahead.origin.apiKey)} on the same connection allowed the broker to wait ${say.duration(allowedMillis(ahead))}`,
     ]),

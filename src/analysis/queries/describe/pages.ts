@@ -24,7 +24,7 @@ import { profileRow } from '../profiles/profiles.ts';
 import { accessSection } from './access-section.ts';
 import { availabilitySection, brokerIntroduction, listenerSection } from './broker-sections.ts';
 import { changeSection } from './change-section.ts';
-import { configSection, loggerSection } from './config-sections.ts';
+import { brokerConfigSections, configSection, loggerSection } from './config-sections.ts';
 import { connectionSection } from './connection-section.ts';
 import {
   brokerCaveats,
@@ -96,9 +96,13 @@ const serversByCluster = oncePerCapture(({ cluster }) => indexed(cluster.directo
 function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
   const server = serversByCluster(facts).get(clusterId)?.[0];
   const findings = findingSection(facts, { ...subjects, groups: used.groups ?? subjects.groups }, { ...NO_SUBJECTS, ...used });
+  const errors = errorSection(facts, subjects, findings);
+  const hasOnlyErrors = !findings.rows?.length && Boolean(errors.rows?.length);
   return [
-    findings,
-    errorSection(facts, subjects, findings),
+    hasOnlyErrors
+      ? { ...findings, note: plain('none of the known faults matched, but see the errors and closed connections below') }
+      : findings,
+    errors,
     changeSection(facts, { ...subjects, ...used, brokers: subjects.brokers }),
     // The quotas of a group's members, and their ACLs on other resources, are on their own pages.
     accessSection(facts, subjects.groups.length > 0 ? { ...subjects, clients: [] } : subjects, server),
@@ -316,7 +320,7 @@ function withoutFlows(usages: PageFacts['usages']): Section {
   const title = 'Writes and reads';
   if (usages.length === 0) return { title, note: plain('unknown, since none of its requests could be read') };
   const isUnreadable = usages.some(({ origin, damaged }) => damaged > 0 && recordApis.has(origin.apiKey));
-  return isUnreadable ? { title, note: plain('unknown, since their topics could not be read') } : { title, absent: 'records' };
+  return isUnreadable ? { title, note: plain('unknown, since their topics could not be read') } : { title, absent: 'writes or reads' };
 }
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
@@ -355,7 +359,7 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
       brokerFollowerSection(facts, broker),
       diskSection(facts, broker),
       listenerSection(facts, broker),
-      configSection(facts, configs),
+      ...brokerConfigSections(facts, configs),
       ...(defaults && !configs ? [configSection(facts, defaults, 'Defaults for all brokers')] : []),
       ...(loggers ? [loggerSection(facts, loggers)] : []),
       clientSection(facts, clients, usages, connectionsAbout(facts, [broker])),

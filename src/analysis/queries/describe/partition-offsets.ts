@@ -71,9 +71,13 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
 }
 
 /** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
-function waitText(facts: PageFacts, { lag, seconds }: Lag): Message | null {
-  const text = quantityText(facts, seconds, (value) => (value < 1 ? plain('< 1 s') : say.duration(value * 1000)));
-  return text && seconds?.bound && !lag?.asOf ? message`unknown (${text})` : text;
+export function isWaitOpen({ lag, seconds }: Lag): boolean {
+  return seconds?.bound !== undefined && !lag?.asOf;
+}
+
+function waitText(facts: PageFacts, item: Lag): Message | null {
+  const text = quantityText(facts, item.seconds, (value) => (value < 1 ? plain('< 1 s') : say.duration(value * 1000)));
+  return text && isWaitOpen(item) ? message`${text}, maybe far more` : text;
 }
 
 export function lagColumns<Item extends Lag>(facts: PageFacts, items: readonly Item[]): (Column<Item> | false)[] {

@@ -44,7 +44,7 @@ export function timestampSection(facts: PageFacts, view: FlowView): Section {
     flows,
     [
       ...nameColumns(view),
-      { heading: 'records', of: ({ role }) => plain(role === 'producer' ? 'sent' : 'read'), ifSame: after('records') },
+      { heading: 'sent or read', of: ({ role }) => plain(role === 'producer' ? 'sent' : 'read'), ifSame: after('records') },
       { heading: 'oldest', of: (flow) => date(boundsOf(flow)[0]) },
       { heading: 'newest', of: (flow) => date(boundsOf(flow).at(-1)) },
       { heading: 'no timestamp', of: missingOf, isRare: true },

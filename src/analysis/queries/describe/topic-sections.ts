@@ -221,14 +221,26 @@ export function keySection(facts: PageFacts, topic: Topic): Section {
   if (tally === undefined) return { title: 'Keys and values' };
   const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
   const records = message`${facts.details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}`;
-  const found = (what: string, count: number) => count > 0 && message`${plain(what)} in ${say.number(count)}`;
+  const found = (what: string, count: number) =>
+    count > 0 &&
+    message`${count === tally.records && count > 1 ? 'all' : say.number(count)} ${count === 1 ? 'has' : 'have'} ${plain(what)}`;
   const counts = say.joined(
     ', ',
-    found('no key', tally.withoutKey),
-    found('null value', tally.nullValues),
-    found('empty value', tally.emptyValues),
-    tally.keys > 0 && say.counted(tally.keys, 'distinct key'),
-    tally.keyMoves.length > 0 && message`${say.counted(tally.keyMoves.length, 'key')} in several partitions`,
+    tally.withoutKey === tally.records ? plain('none has a key') : found('no key', tally.withoutKey),
+    found('a null value', tally.nullValues),
+    found('an empty value', tally.emptyValues),
   );
-  return { title: 'Keys and values', note: message`of ${records}${hasNoAcks ? ' or sent with acks=0' : ''}: ${counts}` };
+  const keys = say.joined(
+    ', and ',
+    tally.keys > 0 && message`they have ${say.counted(tally.keys, 'distinct key')}`,
+    tally.keyMoves.length > 0 && message`${say.counted(tally.keyMoves.length, 'key')} went to several partitions`,
+  );
+  return {
+    title: 'Keys and values',
+    note: say.joined(
+      '; ',
+      message`${records}${hasNoAcks ? ' or sent with acks=0' : ''}`,
+      ...[counts, keys].filter(({ length }) => length > 0),
+    ),
+  };
 }

@@ -86,7 +86,7 @@ function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFact
   if (withUnansweredWork(cluster).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
   const where = lifeCycle.connections > 2 ? message` (on ${say.counted(lifeCycle.connections, 'connection')})` : [];
-  return stopped(message`Got as far as ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
+  return stopped(message`Its last setup step was ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
 }
 
 function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
