@@ -23,7 +23,7 @@ import { loginOutcomes } from './logins.ts';
 import { partitionStates } from './metadata.ts';
 import { metadataLog } from './metadata-log.ts';
 import { pathUses } from './network.ts';
-import { produces } from './produce.ts';
+import { producerBatches, produces } from './produce.ts';
 import { profiles } from './profiles.ts';
 import type { Reader } from './reader.ts';
 import { followerFetches, replication } from './replication.ts';
@@ -55,6 +55,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   described,
   writtenConfigs(),
   produces,
+  producerBatches,
   fetches,
   commits,
   shareDeliveries,

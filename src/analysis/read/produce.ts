@@ -16,7 +16,16 @@ export const produces: Reader = {
   closed: (connection, closing, _session, { losses }) => losses.closed(connection, closing),
 };
 
-/** If `withVolumes` is false, this only tracks transactions, and skips the traffic totals, producer state and inference of topic names. */
+/** Reads the delays, skewed timestamps and duplicates of producers, from the partitions that {@link produces} passes on. */
+export const producerBatches: Reader = {
+  partitions: {
+    produced(event, { session, responseOutline }, { producers }) {
+      producers.sent(session.connection.stream, event, responseOutline?.throttleTimeMs);
+    },
+  },
+};
+
+/** If `withVolumes` is false, this only tracks transactions, and skips the traffic totals, losses and inference of topic names. */
 export function readProduce(
   exchange: ReadExchange<'Produce'>,
   cluster: Cluster,
@@ -25,7 +34,7 @@ export function readProduce(
   others?: PartitionReader,
 ): void {
   const { origin, decoded, session, requestOutline: request, responseOutline: response } = exchange;
-  const { topics, producers, transactions } = cluster;
+  const { topics, transactions } = cluster;
   const { traffic, errors } = counts;
   if (request === null || request.acks === null) return;
   const { acks, transactionalId } = request;
@@ -54,7 +63,6 @@ export function readProduce(
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, isId, baseOffset, batches.checksum);
         if (log !== null && errorCode !== null) cluster.losses.produced(log, event, connection);
-        producers.sent(session.connection.stream, event, response?.throttleTimeMs);
       }
       if (transactionalId) transactions.produced(traffic, flow, event, transactionalId, decoded.exchange.apiVersion >= TRANSACTIONS_V2);
       others?.produced?.(event, exchange, cluster);

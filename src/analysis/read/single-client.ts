@@ -7,7 +7,7 @@ import { errors } from './errors.ts';
 import { fetches } from './fetch.ts';
 import { Hooks } from './hooks.ts';
 import { pathUses } from './network.ts';
-import { produces } from './produce.ts';
+import { producerBatches, produces } from './produce.ts';
 import { profileDetails } from './profiles.ts';
 import type { Reader } from './reader.ts';
 import { shareDeliveries } from './shares.ts';
@@ -16,7 +16,17 @@ import { shareDeliveries } from './shares.ts';
  * The readers that a profile needs, in the order of `allReaders`. Life cycles, groups and transactions are left out, because a trace
  * reads them anyway.
  */
-const profileReaders: readonly Reader[] = [pathUses, connections, errors, produces, fetches, commits, shareDeliveries, profileDetails];
+const profileReaders: readonly Reader[] = [
+  pathUses,
+  connections,
+  errors,
+  produces,
+  producerBatches,
+  fetches,
+  commits,
+  shareDeliveries,
+  profileDetails,
+];
 
 /**
  * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads the clients
