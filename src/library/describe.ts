@@ -75,6 +75,7 @@ export function describeAnswer(
   const choice = new SubjectChoice(options, cluster);
   if (choice.filter !== null) cluster.limits.priorityOf = (entry) => choice.priorityOf(entry);
   scope.filteredCounts.volumes.traffic.timesFetches = !isForPages;
+  cluster.requests.timesApis = false;
   const details = new Details(cluster);
   const hasReplicas = choice.asksFor(TOPIC) || choice.asksFor(BROKER);
   const readers = [

@@ -137,6 +137,8 @@ const LISTED = 'addresses, principals and software of clients';
 
 /** Counts of requests: by API, by client, by client id for DescribeConfigs, and for API versions that brokers reject. */
 export class Requests extends PerClusterStore {
+  /** Only `summary` shows the times of each API. */
+  timesApis = true;
   readonly apis = new Map<number, ApiStatistics>();
   readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) => textLength(client.id));
   readonly #configClients = this.perCluster<string | null, readonly [id: string | null, ConfigClient]>(
@@ -159,7 +161,7 @@ export class Requests extends PerClusterStore {
     let api = this.apis.get(apiKey);
     if (api === undefined) {
       api = new ApiStatistics();
-      if (this.apis.size < MAX_MEASURED_APIS)
+      if (this.timesApis && this.apis.size < MAX_MEASURED_APIS)
         api.times = {
           latency: new TimeHistogram(),
           broker: new TimeHistogram(),
