@@ -71,12 +71,12 @@ export function describeAnswer(
 ): DescribeAnswer {
   const { since, until, localTime, key } = options;
   const scope = new Scope(Filter.of({ since, until, localTime }));
-  const { cluster } = scope;
-  const choice = new SubjectChoice(options, cluster);
-  if (choice.filter !== null) cluster.limits.priorityOf = (entry) => choice.priorityOf(entry);
+  const { model } = scope;
+  const choice = new SubjectChoice(options, model);
+  if (choice.filter !== null) model.limits.priorityOf = (entry) => choice.priorityOf(entry);
   scope.filteredCounts.volumes.traffic.timesFetches = !isForPages;
-  cluster.requests.timesApis = false;
-  const details = new Details(cluster);
+  model.requests.timesApis = false;
+  const details = new Details(model);
   const hasReplicas = choice.asksFor(TOPIC) || choice.asksFor(BROKER);
   const readers = [
     // Pages and the search for a subject need the details. Otherwise it is enough to know which clients and servers had requests.

@@ -85,7 +85,7 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Reader
   const scope = new Scope(filter);
   const activity = new Activity();
   const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_PAGE_TRACE_BYTES });
-  const details = filter === null || filter.isTimeOnly ? new Details(scope.cluster) : null;
+  const details = filter === null || filter.isTimeOnly ? new Details(scope.model) : null;
   const ofMatches = [activityReader(activity), ...others];
   // The readers of filtered counts run only if there is a filter. Otherwise all exchanges match.
   const { observer, report } = analysisPass(
@@ -94,16 +94,16 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Reader
     { ...allCountReaders, requests: [...allCountReaders.requests, ...ofMatches] },
   );
   const record = await read({ ...pass, filter, observer, report, namesTopics: true });
-  const cluster = withInferredNodeIds(observer.finish(record));
-  const { steps, stepsNote } = pageSteps(tracer, cluster);
+  const model = withInferredNodeIds(observer.finish(record));
+  const { steps, stepsNote } = pageSteps(tracer, model);
   const overview = {
-    ...overviewOf(cluster, activity, { captures, scope, show: showOf(source) }),
+    ...overviewOf(model, activity, { captures, scope, show: showOf(source) }),
     steps: steps.map((step) => redactor?.row(step) ?? step),
     stepsNote,
   };
   onAnalysed?.(scope);
   return {
-    record: { ...record, unread: unreadData(cluster) },
+    record: { ...record, unread: unreadData(model) },
     overview,
     pages: details && pagesOf(source, scope, details, record, overview),
   };
@@ -114,7 +114,7 @@ async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord
   if (source.readAgain === null) return [];
   const { since, until, localTime } = source.filter?.options ?? {};
   const scope = new Scope(Filter.of({ since, until, localTime }));
-  const details = new Details(scope.cluster);
+  const details = new Details(scope.model);
   const { observer } = analysisPass(scope, [...allReaders, ...everySubjectReaders(details, scope)], allCountReaders);
   if (!(await source.readAgain({ observer, namesTopics: true }))) return [];
   withInferredNodeIds(observer.finish(record));
@@ -125,7 +125,7 @@ function pagesOf(source: ReportSource, scope: Scope, details: Details, record: S
   const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), hasKey: null };
   // The browser has no manual of the config keys, and a dropped capture must give the same report as the command.
   const facts = new PageFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
-  return subjectPages(facts, new Labels(scope.cluster, showOf(source)), overview, source.filter?.isTimeOnly === false);
+  return subjectPages(facts, new Labels(scope.model, showOf(source)), overview, source.filter?.isTimeOnly === false);
 }
 
 function showOf({ redactor }: ReportSource): ShowMessage {

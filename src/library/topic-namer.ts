@@ -1,5 +1,5 @@
-import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
+import { ModelBuilder } from '../analysis/read/model-builder.ts';
 import { produces } from '../analysis/read/produce.ts';
 import type { Reader } from '../analysis/read/reader.ts';
 import { Scope } from '../analysis/scope/scope.ts';
@@ -21,7 +21,7 @@ const SAMPLED_SHARE = 1 / 8;
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** Ignores requests that weren't decoded: their headers name no topic, and tracking them would take time. */
-class ExchangeReader extends ClusterReader {
+class ExchangesOnlyBuilder extends ModelBuilder {
   override request(): void {}
   override call(): void {}
 }
@@ -35,7 +35,7 @@ class ExchangeReader extends ClusterReader {
  */
 export function createTopicNamer(): TopicNamer {
   const scope = new Scope(null);
-  const { traffic, topics } = scope.cluster;
+  const { traffic, topics } = scope.model;
   let nameWithoutId: string | null = null;
   let exchanges = 0;
   let requestsByName = 0;
@@ -48,17 +48,17 @@ export function createTopicNamer(): TopicNamer {
     Metadata({ response }) {
       if (response?.topics.some(({ name, errorCode }) => name && errorCode === 0 && !topics.hasStatedId(name))) requestsByName = 0;
     },
-    Produce(exchange, cluster) {
+    Produce(exchange, model) {
       noteNames(exchange.requestOutline);
-      if (mayInfer()) produces.Produce?.(exchange, cluster);
+      if (mayInfer()) produces.Produce?.(exchange, model);
     },
-    Fetch(exchange, cluster) {
+    Fetch(exchange, model) {
       noteNames(exchange.responseOutline);
-      if (mayInfer()) fetchedVolumes.Fetch?.(exchange, cluster);
+      if (mayInfer()) fetchedVolumes.Fetch?.(exchange, model);
     },
   };
   return {
-    observer: new ExchangeReader([reader], scope),
+    observer: new ExchangesOnlyBuilder([reader], scope),
     skips(apiKey, apiVersion) {
       if ((apiKey !== PRODUCE && apiKey !== FETCH) || mayInfer()) return false;
       if (apiVersion >= FIRST_VERSION_WITH_IDS) return true;

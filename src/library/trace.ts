@@ -59,7 +59,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
     namesTopics: true,
     report(diagnostics) {
       pass.report(diagnostics);
-      const { topics } = scope.cluster;
+      const { topics } = scope.model;
       const unjudged = filter?.topics?.unnamedIdsDiagnostic((id) => (topics.name(id) === id ? null : topics.name(id)));
       if (unjudged) diagnostics.report(unjudged);
       if (tracer.stoppedAt === null) return;
@@ -73,9 +73,9 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
     profile() {
       const [only, other] = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client : [])));
       if (!single?.isComplete || only === undefined || other !== undefined) return null;
-      const { cluster } = scope;
-      const profile = cluster.profiles.of(only);
-      return profile ? profileRow(cluster, profile, new PacketNames(captures)) : null;
+      const { model } = scope;
+      const profile = model.profiles.of(only);
+      return profile ? profileRow(model, profile, new PacketNames(captures)) : null;
     },
   };
 }

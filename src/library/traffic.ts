@@ -84,7 +84,7 @@ export function trafficAnswer(
   };
 }
 
-function reportUnnamed({ cluster: { topics }, filteredCounts, filter }: Scope, diagnostics: DiagnosticSink): void {
+function reportUnnamed({ model: { topics }, filteredCounts, filter }: Scope, diagnostics: DiagnosticSink): void {
   const { traffic } = filteredCounts.volumes;
   const all = [...traffic.topics()];
   // Kafka's internal topics are fetched only by followers, and few messages name them. Warning about them would affect every capture.

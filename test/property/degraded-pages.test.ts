@@ -62,13 +62,13 @@ interface Analysed {
 /** Builds the model once, and from it the page of every subject, as the report does. */
 async function analysed(segments: readonly Segment[]): Promise<Analysed> {
   const scope = new Scope(null);
-  const details = new Details(scope.cluster);
+  const details = new Details(scope.model);
   const pass = analysisPass(scope, [...allReaders, ...everySubjectReaders(details, scope)]);
   const record = await observe(captureInputs(captureFrom(segments)), {}, pass);
-  const cluster = withInferredNodeIds(pass.observer.finish(record));
+  const model = withInferredNodeIds(pass.observer.finish(record));
   const options = { scope, details, showSecrets: false, packets: new PacketNames(['']), hasKey: null };
   const facts = new PageFacts(options, { ...NO_STYLE, maxRows: Number.POSITIVE_INFINITY, listsAllFindings: true });
-  const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(cluster));
+  const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(model));
   const named = (kind: string, names: readonly (string | null)[], subjects: Partial<Subjects>) => ({
     names: names.flatMap((name) => (name === null ? [] : `${kind} ${name}`)),
     page: pageOf(facts, { ...NO_SUBJECTS, ...subjects }),
@@ -112,8 +112,8 @@ interface Degradation {
   readonly endsEarly?: true;
 }
 
-function hasLongWaits({ facts: { cluster } }: Analysed): boolean {
-  return waits(cluster).length + waitsByFault(cluster).length > 0;
+function hasLongWaits({ facts: { model } }: Analysed): boolean {
+  return waits(model).length + waitsByFault(model).length > 0;
 }
 
 /** The problems that the whole recording doesn't have. If the cause was cut away, one of its symptoms may take its place. */

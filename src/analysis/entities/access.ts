@@ -3,7 +3,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl, WILDCARD } from '../../protocol/schema/acls.ts';
 import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../protocol/schema/quotas.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { clusterIdOf } from './brokers.ts';
 import { EntryHistory, type EntryKind, type Moment } from './entry-history.ts';
 
@@ -34,15 +34,15 @@ const byClusterId = derived(() => new Map<string | null, AccessControl>());
 const allOperations = derived(({ operations }) => operations.all());
 
 /** The ACLs and quotas of a server's cluster. Evidence from a server whose cluster is unknown is included for every cluster. */
-export function accessControlAt(cluster: Cluster, server: Server): AccessControl {
-  const clusterId = clusterIdOf(cluster, server);
-  return interned(byClusterId(cluster), clusterId, () =>
-    accessControlOf(cluster, ({ origin }) => [clusterId, null].includes(clusterIdOf(cluster, origin.server))),
+export function accessControlAt(model: Model, server: Server): AccessControl {
+  const clusterId = clusterIdOf(model, server);
+  return interned(byClusterId(model), clusterId, () =>
+    accessControlOf(model, ({ origin }) => [clusterId, null].includes(clusterIdOf(model, origin.server))),
   );
 }
 
-function accessControlOf(cluster: Cluster, isOwn: (fact: { readonly origin: Origin }) => boolean): AccessControl {
-  const operations = allOperations(cluster).filter(isOwn);
+function accessControlOf(model: Model, isOwn: (fact: { readonly origin: Origin }) => boolean): AccessControl {
+  const operations = allOperations(model).filter(isOwn);
   const aclChanges = operations.flatMap((each) =>
     'acl' in each ? { target: each.acl, entry: each.kind === 'acl-created' ? each.acl : null, origin: each.origin } : [],
   );
@@ -51,8 +51,8 @@ function accessControlOf(cluster: Cluster, isOwn: (fact: { readonly origin: Orig
     const { entity, key, value, origin } = each;
     return { target: { entity, key }, entry: value === null ? null : { entity, key, value }, origin };
   });
-  const acls = new EntryHistory(aclKind, aclChanges, cluster.operations.aclListings.all().filter(isOwn));
-  const quotas = new EntryHistory(quotaKind, quotaChanges, cluster.operations.quotaListings.all().filter(isOwn));
+  const acls = new EntryHistory(aclKind, aclChanges, model.operations.aclListings.all().filter(isOwn));
+  const quotas = new EntryHistory(quotaKind, quotaChanges, model.operations.quotaListings.all().filter(isOwn));
   const byName = indexed(acls.targets, ({ name, isPrefixed }) => (isPrefixed ? WILDCARD : name));
   return {
     acls,
@@ -71,6 +71,6 @@ function accessControlOf(cluster: Cluster, isOwn: (fact: { readonly origin: Orig
  * The principal of a request. On a listener that serves requests without a login, it is known even if the capture lacks the start of the
  * connection.
  */
-export function principalOf({ servers }: Cluster, { principal, server }: Origin): string | null {
+export function principalOf({ servers }: Model, { principal, server }: Origin): string | null {
   return principal ?? (servers.of(server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
 }

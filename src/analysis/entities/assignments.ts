@@ -1,8 +1,8 @@
 import { indexed, interned } from '../../base/collections.ts';
 import { isAfter } from '../../origin/instants.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import type { GroupDescription } from '../model/group-descriptions.ts';
 import type { Member } from '../model/members.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { Participant } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 import { groupOfMember, memberships } from './memberships.ts';
@@ -12,38 +12,38 @@ import { type Partition, type Topic, topicAt } from './topics.ts';
 export type MemberTopics = Pick<Participant, 'memberId' | 'topics' | 'pattern' | 'assignment' | 'origin'>;
 
 /** The topics that a member subscribed to; null if the capture doesn't show them. */
-export function subscribedTopics(cluster: Cluster, { topics, origin }: MemberTopics): Topic[] | null {
-  return topics?.map((topic) => topicAt(cluster, topic, origin.server)) ?? null;
+export function subscribedTopics(model: Model, { topics, origin }: MemberTopics): Topic[] | null {
+  return topics?.map((topic) => topicAt(model, topic, origin.server)) ?? null;
 }
 
 /** The partitions that a member was assigned; none if the capture doesn't show them. */
-export function assignedPartitions(cluster: Cluster, { assignment = [], origin }: MemberTopics): Partition[] {
-  return assignment.flatMap(({ topic, partitions }) => partitions.map((index) => topicAt(cluster, topic, origin.server).partition(index)));
+export function assignedPartitions(model: Model, { assignment = [], origin }: MemberTopics): Partition[] {
+  return assignment.flatMap(({ topic, partitions }) => partitions.map((index) => topicAt(model, topic, origin.server).partition(index)));
 }
 
 /** The latest description of each group that has one. */
 export const descriptions = derived(
-  (cluster): ReadonlyMap<Group, GroupDescription> =>
-    new Map(Array.from(cluster.groupDescriptions.all(), (each) => [groupAt(cluster, each.groupId, each.origin.server), each])),
+  (model): ReadonlyMap<Group, GroupDescription> =>
+    new Map(Array.from(model.groupDescriptions.all(), (each) => [groupAt(model, each.groupId, each.origin.server), each])),
 );
 
 /** The latest description of a group, unless the capture shows a rebalance after it. */
-export function currentDescription(cluster: Cluster, group: Group): GroupDescription | undefined {
-  const description = descriptions(cluster).get(group);
-  const rebalancedAt = memberships(cluster).get(group)?.rebalancedAt.at(-1);
+export function currentDescription(model: Model, group: Group): GroupDescription | undefined {
+  const description = descriptions(model).get(group);
+  const rebalancedAt = memberships(model).get(group)?.rebalancedAt.at(-1);
   return description && rebalancedAt && isAfter(rebalancedAt, description.confirmed) ? undefined : description;
 }
 
 const membersById = derived(() => new Map<GroupDescription, Map<string, GroupDescription['members']>>());
 
 /** What the latest description of its group says of a member, unless the member was given other partitions afterwards. */
-export function describedTopicsOf(cluster: Cluster, member: Member): MemberTopics | undefined {
-  const description = descriptions(cluster).get(groupOfMember(cluster, member));
+export function describedTopicsOf(model: Model, member: Member): MemberTopics | undefined {
+  const description = descriptions(model).get(groupOfMember(model, member));
   if (description === undefined) return undefined;
   const { members, origin, confirmed } = description;
-  const changes = [member.assignment?.since, cluster.groups.participants.of(member)?.origin.last];
+  const changes = [member.assignment?.since, model.groups.participants.of(member)?.origin.last];
   if (changes.some((at) => at && isAfter(at, confirmed))) return undefined;
-  const [described] = interned(membersById(cluster), description, () => indexed(members, ({ memberId }) => memberId)).get(member.id) ?? [];
+  const [described] = interned(membersById(model), description, () => indexed(members, ({ memberId }) => memberId)).get(member.id) ?? [];
   return described && { ...described, origin };
 }
 
@@ -51,8 +51,8 @@ export function describedTopicsOf(cluster: Cluster, member: Member): MemberTopic
  * A member's latest subscription and assignment. A description of its group fills in what the capture of its rebalance lacks, which is
  * all of it if the member joined before the capture.
  */
-export function topicsOfMember(cluster: Cluster, member: Member): MemberTopics | undefined {
-  return filledIn(cluster.groups.participants.of(member), describedTopicsOf(cluster, member));
+export function topicsOfMember(model: Model, member: Member): MemberTopics | undefined {
+  return filledIn(model.groups.participants.of(member), describedTopicsOf(model, member));
 }
 
 export function filledIn(own: MemberTopics | undefined, described: MemberTopics | undefined): MemberTopics | undefined {
@@ -62,12 +62,12 @@ export function filledIn(own: MemberTopics | undefined, described: MemberTopics 
 }
 
 /** The topics that any member of a group subscribed to. */
-export const topicsByGroup = derived((cluster) => {
+export const topicsByGroup = derived((model) => {
   const topics = new Map<Group, Set<Topic>>();
-  for (const { groupId, topic, server } of cluster.groups.subscriptions())
-    if (groupId !== null) interned(topics, groupAt(cluster, groupId, server), () => new Set()).add(topicAt(cluster, topic, server));
-  for (const [group, { members, origin }] of descriptions(cluster))
+  for (const { groupId, topic, server } of model.groups.subscriptions())
+    if (groupId !== null) interned(topics, groupAt(model, groupId, server), () => new Set()).add(topicAt(model, topic, server));
+  for (const [group, { members, origin }] of descriptions(model))
     for (const topic of new Set(members.flatMap((member) => member.topics ?? [])))
-      interned(topics, group, () => new Set()).add(topicAt(cluster, topic, origin.server));
+      interned(topics, group, () => new Set()).add(topicAt(model, topic, origin.server));
   return topics;
 });

@@ -9,7 +9,7 @@
 
 import { indexed, interned } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { serverAt } from './servers.ts';
 
 /** A node of a cluster with all its listeners, or a single server where the capture doesn't show the node. One object for each. */
@@ -26,72 +26,72 @@ export interface Broker {
 const inferredNodeIds = derived(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
-export function identifyServers(cluster: Cluster, nodeIds: ReadonlyMap<Server, number>): void {
+export function identifyServers(model: Model, nodeIds: ReadonlyMap<Server, number>): void {
   // `derived` caches its values by this object.
-  cluster.capture = { ...cluster.capture };
-  for (const [server, nodeId] of nodeIds) inferredNodeIds(cluster).set(server, nodeId);
+  model.capture = { ...model.capture };
+  for (const [server, nodeId] of nodeIds) inferredNodeIds(model).set(server, nodeId);
 }
 
-function nodeIdAt(cluster: Cluster, server: Server): number | null {
-  return cluster.brokers.nodeAt(server) ?? inferredNodeIds(cluster).get(server) ?? null;
+function nodeIdAt(model: Model, server: Server): number | null {
+  return model.brokers.nodeAt(server) ?? inferredNodeIds(model).get(server) ?? null;
 }
 
-function newBroker(cluster: Cluster, nodeId: number | null, clusterId: string | null, servers: readonly Server[]): Broker {
-  return { nodeId, clusterId, servers, isController: isController(cluster, { servers }) };
+function newBroker(model: Model, nodeId: number | null, clusterId: string | null, servers: readonly Server[]): Broker {
+  return { nodeId, clusterId, servers, isController: isController(model, { servers }) };
 }
 
 /** By cluster id and node id. */
-const nodes = derived((cluster) => {
-  const advertised = Array.from(cluster.brokers.addresses(), (address) => serverAt(cluster, address));
-  const servers = new Set([...advertised, ...cluster.directory.all(), ...inferredNodeIds(cluster).keys()]);
+const nodes = derived((model) => {
+  const advertised = Array.from(model.brokers.addresses(), (address) => serverAt(model, address));
+  const servers = new Set([...advertised, ...model.directory.all(), ...inferredNodeIds(model).keys()]);
   const all = new Map<string | null, Map<number, Broker>>();
-  for (const [clusterId, ofCluster] of indexed(servers, (server) => clusterIdOf(cluster, server)))
-    for (const [nodeId, own] of indexed(ofCluster, (server) => nodeIdAt(cluster, server)))
-      if (nodeId !== null) interned(all, clusterId, () => new Map()).set(nodeId, newBroker(cluster, nodeId, clusterId, own));
+  for (const [clusterId, ofCluster] of indexed(servers, (server) => clusterIdOf(model, server)))
+    for (const [nodeId, own] of indexed(ofCluster, (server) => nodeIdAt(model, server)))
+      if (nodeId !== null) interned(all, clusterId, () => new Map()).set(nodeId, newBroker(model, nodeId, clusterId, own));
   return all;
 });
 
 const byServer = derived(() => new Map<Server, Broker>());
 
 /** The broker behind a server. */
-export function brokerAt(cluster: Cluster, server: Server): Broker {
-  return interned(byServer(cluster), server, () => {
-    const nodeId = nodeIdAt(cluster, server);
-    return nodeId === null ? newBroker(cluster, null, clusterIdOf(cluster, server), [server]) : brokerWithId(cluster, nodeId, server);
+export function brokerAt(model: Model, server: Server): Broker {
+  return interned(byServer(model), server, () => {
+    const nodeId = nodeIdAt(model, server);
+    return nodeId === null ? newBroker(model, null, clusterIdOf(model, server), [server]) : brokerWithId(model, nodeId, server);
   });
 }
 
 /** The broker with a node id, in the cluster of the server that mentioned it. */
-export function brokerWithId(cluster: Cluster, nodeId: number, seenAt: Server): Broker {
-  const clusterId = clusterIdOf(cluster, seenAt);
-  const byId = interned(nodes(cluster), clusterId, () => new Map<number, Broker>());
-  return interned(byId, nodeId, () => newBroker(cluster, nodeId, clusterId, []));
+export function brokerWithId(model: Model, nodeId: number, seenAt: Server): Broker {
+  const clusterId = clusterIdOf(model, seenAt);
+  const byId = interned(nodes(model), clusterId, () => new Map<number, Broker>());
+  return interned(byId, nodeId, () => newBroker(model, nodeId, clusterId, []));
 }
 
 /** The addresses that one Metadata response advertised for several brokers. */
-export function sharedAddressesOf(cluster: Cluster) {
-  return Array.from(cluster.bootstraps.sharedAddresses.values(), ({ address, nodeIds, origin }) => {
-    return { address, origin, brokers: nodeIds.map((nodeId) => brokerWithId(cluster, nodeId, origin.server)) };
+export function sharedAddressesOf(model: Model) {
+  return Array.from(model.bootstraps.sharedAddresses.values(), ({ address, nodeIds, origin }) => {
+    return { address, origin, brokers: nodeIds.map((nodeId) => brokerWithId(model, nodeId, origin.server)) };
   });
 }
 
 /** The log directories that each broker reported as offline. */
-export function offlineLogDirsOf(cluster: Cluster) {
-  return indexed(cluster.servers.offlineLogDirs.values(), ({ origin }) => brokerAt(cluster, origin.server));
+export function offlineLogDirsOf(model: Model) {
+  return indexed(model.servers.offlineLogDirs.values(), ({ origin }) => brokerAt(model, origin.server));
 }
 
 /** The brokers whose own configs a server returned. */
-export function brokersDescribedAt(cluster: Cluster, server: Server): Broker[] {
-  return (cluster.bootstraps.brokersAt.get(server)?.ids ?? []).map(({ id }) => brokerWithId(cluster, Number(id), server));
+export function brokersDescribedAt(model: Model, server: Server): Broker[] {
+  return (model.bootstraps.brokersAt.get(server)?.ids ?? []).map(({ id }) => brokerWithId(model, Number(id), server));
 }
 
 /** Whether a broker advertises this server. False if the broker is only inferred from the requests that the server handled. */
-export function isAdvertised({ brokers }: Cluster, server: Server): boolean {
+export function isAdvertised({ brokers }: Model, server: Server): boolean {
   return brokers.of(server).nodeId !== null;
 }
 
 /** Whether a broker advertises this server's port. It may then advertise the server under a name that the capture doesn't resolve. */
-export function isAdvertisedPort({ brokers }: Cluster, { port }: Server): boolean {
+export function isAdvertisedPort({ brokers }: Model, { port }: Server): boolean {
   return [...brokers.ports()].includes(port);
 }
 
@@ -99,33 +99,33 @@ export function isAdvertisedPort({ brokers }: Cluster, { port }: Server): boolea
 export const brokerCount = derived(({ brokers }) => brokers.nodeIds().size);
 
 /** Whether responses listed brokers, but never this one. Metadata leaves out a broker that is down or fenced. */
-export function isNeverListed(cluster: Cluster, { nodeId }: Broker): boolean {
+export function isNeverListed(model: Model, { nodeId }: Broker): boolean {
   // Of several brokers that advertise one address, only the last is kept.
-  const isKnown = brokerCount(cluster) > 0 && sharedAddressesOf(cluster).length === 0;
-  return isKnown && !cluster.brokers.nodeIds().has(nodeId);
+  const isKnown = brokerCount(model) > 0 && sharedAddressesOf(model).length === 0;
+  return isKnown && !model.brokers.nodeIds().has(nodeId);
 }
 
-export function hasSeveralClusters({ brokers }: Cluster): boolean {
+export function hasSeveralClusters({ brokers }: Model): boolean {
   return brokers.clusterIds.size > 1;
 }
 
 /** False only if the servers are known to be of two clusters. */
-export function mayBeOneCluster({ brokers }: Cluster, one: Server, other: Server): boolean {
+export function mayBeOneCluster({ brokers }: Model, one: Server, other: Server): boolean {
   return brokers.mayBeOneCluster(one, other);
 }
 
 /** True only if the servers are known to be of one cluster. */
-export function isOneCluster({ brokers }: Cluster, one: Server, other: Server): boolean {
+export function isOneCluster({ brokers }: Model, one: Server, other: Server): boolean {
   return brokers.isOneCluster(one, other);
 }
 
 /** The cluster of a server, where a capture has several; else null. */
-export function clusterIdOf(cluster: Cluster, server: Server): string | null {
-  return hasSeveralClusters(cluster) ? cluster.brokers.clusterOf(server) : null;
+export function clusterIdOf(model: Model, server: Server): string | null {
+  return hasSeveralClusters(model) ? model.brokers.clusterOf(server) : null;
 }
 
 /** Whether all the listeners of a node that the capture shows are those of a KRaft controller. */
-export function isController(cluster: Cluster, { servers }: Pick<Broker, 'servers'>): boolean {
-  const isOfController = (server: Server) => cluster.brokers.isListedAsController(server) || cluster.servers.of(server).isController;
+export function isController(model: Model, { servers }: Pick<Broker, 'servers'>): boolean {
+  const isOfController = (server: Server) => model.brokers.isListedAsController(server) || model.servers.of(server).isController;
   return servers.length > 0 && servers.every(isOfController);
 }

@@ -5,7 +5,7 @@ import { isAfter } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import type { AtServer, Server } from '../../origin/server.ts';
 import type { ConnectionFacts, Side, Stall as StallFacts } from '../../pipeline/tcp/connection-facts.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { type Broker, brokerAt } from './brokers.ts';
 import { serverAt } from './servers.ts';
 
@@ -41,15 +41,15 @@ const FOREIGN_PORTS = ['22', '80', '443'];
 export const pathFacts = derived(({ connections }) => connections.watched.paths());
 
 /** Endpoints that are known to be servers: from the protocol, from a SYN, or because they have several peers. */
-const knownServers = derived((cluster) => {
-  const all = pathFacts(cluster);
+const knownServers = derived((model) => {
+  const all = pathFacts(model);
   const guessed = indexed(
     all.filter(({ isServerCertain, connections }) => !isServerCertain && connections === 1),
     ({ client }) => client,
   );
   const byServer = indexed(all, ({ server }) => server);
   return new Set([
-    ...Array.from(cluster.servers.states.keys(), ({ address }) => address),
+    ...Array.from(model.servers.states.keys(), ({ address }) => address),
     ...[...byServer].flatMap(([server, [one, other]]) => (one.isServerCertain || one.connections > 1 || other ? server : [])),
     // A client may use one port for several servers.
     ...[...guessed].flatMap(([client, group]) => (group.length > 1 && !group.some(({ server }) => isUsualServer(server)) ? client : [])),
@@ -65,20 +65,20 @@ export function hasForeignPort(endpoint: string): boolean {
 }
 
 /** Whether the ports of a connection without a handshake suggested the wrong side as the server. */
-export function isReversed(cluster: Cluster, { client, server }: Pick<ConnectionFacts, 'client' | 'server'>): boolean {
-  const known = knownServers(cluster);
+export function isReversed(model: Model, { client, server }: Pick<ConnectionFacts, 'client' | 'server'>): boolean {
+  const known = knownServers(model);
   return known.has(client) && !known.has(server);
 }
 
-export function oriented<Ends extends Pick<ConnectionFacts, 'client' | 'server'>>(cluster: Cluster, ends: Ends): Ends {
-  return isReversed(cluster, ends) ? { ...ends, client: ends.server, server: ends.client } : ends;
+export function oriented<Ends extends Pick<ConnectionFacts, 'client' | 'server'>>(model: Model, ends: Ends): Ends {
+  return isReversed(model, ends) ? { ...ends, client: ends.server, server: ends.client } : ends;
 }
 
 /** Resolves the server and the client's host in what TCP or TLS analysis says of a connection. */
-export function resolved<Facts extends Endpoints>(cluster: Cluster, facts: Facts): Resolved<Facts> {
+export function resolved<Facts extends Endpoints>(model: Model, facts: Facts): Resolved<Facts> {
   const { client, server, stream } = facts;
-  const sender = stream === undefined ? undefined : cluster.network.byStream.get(stream)?.client;
-  return { ...facts, server: serverAt(cluster, server, stream), host: sender?.host ?? hostOf(client) };
+  const sender = stream === undefined ? undefined : model.network.byStream.get(stream)?.client;
+  return { ...facts, server: serverAt(model, server, stream), host: sender?.host ?? hostOf(client) };
 }
 
 /** The host of the TCP peer, where the connection's network path begins. With a proxy, this is the proxy's host. */
@@ -89,9 +89,9 @@ export function peerHost({ client }: Pick<Endpoints, 'client'>): string {
 const serversByHost = derived(({ directory }) => indexed(directory.all(), ({ host }) => host));
 
 /** The brokers that listen at a host's address. None for a loopback address, which every process of a host shares. */
-export function brokersOnHost(cluster: Cluster, host: string): Broker[] {
-  const servers = isLoopback(host) ? [] : (serversByHost(cluster).get(host) ?? []);
-  return servers.map((server) => brokerAt(cluster, server)).filter(({ nodeId }) => nodeId !== null);
+export function brokersOnHost(model: Model, host: string): Broker[] {
+  const servers = isLoopback(host) ? [] : (serversByHost(model).get(host) ?? []);
+  return servers.map((server) => brokerAt(model, server)).filter(({ nodeId }) => nodeId !== null);
 }
 
 export function otherSide<Other>(side: Side | Other): Side | Other {
@@ -99,21 +99,21 @@ export function otherSide<Other>(side: Side | Other): Side | Other {
 }
 
 /** The TCP connections, in the order in which they began. */
-export const tcpConnections = derived((cluster): Connection[] =>
-  cluster.connections.watched.facts().flatMap((facts) => {
-    if (facts.attempts > 0) return connectionFrom(cluster, facts);
+export const tcpConnections = derived((model): Connection[] =>
+  model.connections.watched.facts().flatMap((facts) => {
+    if (facts.attempts > 0) return connectionFrom(model, facts);
     const { client: server, server: client, clientBytes: serverBytes, serverBytes: clientBytes, endedBy } = facts;
-    const corrected = isReversed(cluster, facts)
+    const corrected = isReversed(model, facts)
       ? { ...facts, client, server, clientBytes, serverBytes, endedBy: otherSide(endedBy) }
       : facts;
-    return kafkaServers(cluster).has(corrected.server) ? connectionFrom(cluster, corrected) : [];
+    return kafkaServers(model).has(corrected.server) ? connectionFrom(model, corrected) : [];
   }),
 );
 
-function connectionFrom(cluster: Cluster, facts: ConnectionFacts): Connection {
-  const known = resolved(cluster, facts);
+function connectionFrom(model: Model, facts: ConnectionFacts): Connection {
+  const known = resolved(model, facts);
   // With the spread last, all connections share one hidden class in V8, which makes the rules faster.
-  return { outcome: outcomeOf(facts), broker: brokerAt(cluster, known.server), ...known };
+  return { outcome: outcomeOf(facts), broker: brokerAt(model, known.server), ...known };
 }
 
 function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts): Outcome {
@@ -125,24 +125,24 @@ function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts):
   return endedBy === 'client' ? 'closed-by-client' : 'closed-by-server';
 }
 
-const byClient = derived((cluster) => indexed(tcpConnections(cluster), ({ stream }) => cluster.network.byStream.get(stream)?.client));
+const byClient = derived((model) => indexed(tcpConnections(model), ({ stream }) => model.network.byStream.get(stream)?.client));
 
 /**
  * The connections on which a client sent the first request, in the order in which they began. A connection without a request, such as a
  * refused one, has no client id: only its `host` is known.
  */
-export function connectionsOf(cluster: Cluster, client: Client): readonly Connection[] {
-  return byClient(cluster).get(client) ?? [];
+export function connectionsOf(model: Model, client: Client): readonly Connection[] {
+  return byClient(model).get(client) ?? [];
 }
 
 /** A gap, and what it makes unreadable. */
 const GAP_CODES: ReadonlySet<Unread['diagnostic']> = new Set(['tcp-gap', 'frames-skipped', 'response-without-request']);
 
 /** The account of unread data, in which the gaps that the network caused are told from those that the capture caused. */
-export const unreadData = derived((cluster): readonly Unread[] => {
-  const unread = cluster.capture.record?.unread ?? [];
+export const unreadData = derived((model): readonly Unread[] => {
+  const unread = model.capture.record?.unread ?? [];
   const gaps = unread.find(({ diagnostic, reason }) => diagnostic === 'tcp-gap' && reason === 'not-captured');
-  const dropped = gaps === undefined ? 0 : sumOf(tcpConnections(cluster), ({ droppedBytes }) => droppedBytes);
+  const dropped = gaps === undefined ? 0 : sumOf(tcpConnections(model), ({ droppedBytes }) => droppedBytes);
   if (gaps === undefined || dropped === 0) return unread;
   const notDelivered = (total: Unread): Unread => ({ ...total, reason: 'not-delivered' });
   if (dropped >= gaps.bytes)
@@ -153,16 +153,16 @@ export const unreadData = derived((cluster): readonly Unread[] => {
   );
 });
 
-const byEndpoints = derived((cluster) => indexed(tcpConnections(cluster), ({ client, server }) => `${client} ${server}`));
+const byEndpoints = derived((model) => indexed(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
 
 /** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
-export function connectionOf(cluster: Cluster, { endpoint, server, first }: Origin): Connection | undefined {
-  return byEndpoints(cluster)
+export function connectionOf(model: Model, { endpoint, server, first }: Origin): Connection | undefined {
+  return byEndpoints(model)
     .get(`${endpoint} ${server}`)
     ?.findLast((connection) => !isAfter(connection.first, first));
 }
 
-export function speaksPlaintextKafka({ servers }: Cluster, server: Server): boolean {
+export function speaksPlaintextKafka({ servers }: Model, server: Server): boolean {
   return servers.states.get(server)?.isPlaintext === true;
 }
 
@@ -176,18 +176,18 @@ const kafkaPortsAndHosts = derived(({ servers, brokers }) => {
  * servers in a capture of a whole host. In a capture without any Kafka traffic, every address counts, except on the ports of SSH and
  * HTTP(S), where {@link carriesKafka} decides.
  */
-export function isForKafka(cluster: Cluster, server: Server): boolean {
-  const known = kafkaPortsAndHosts(cluster);
-  if (hasForeignPort(server.address)) return carriesKafka(cluster, server);
+export function isForKafka(model: Model, server: Server): boolean {
+  const known = kafkaPortsAndHosts(model);
+  if (hasForeignPort(server.address)) return carriesKafka(model, server);
   return known.size === 0 || known.has(server.port) || known.has(server.host);
 }
 
-const kafkaServers = derived((cluster) => {
-  const { connections, servers } = cluster;
-  const serverOf = (ends: Pick<ConnectionFacts, 'client' | 'server'>) => oriented(cluster, ends).server;
-  const all = pathFacts(cluster).map(serverOf);
+const kafkaServers = derived((model) => {
+  const { connections, servers } = model;
+  const serverOf = (ends: Pick<ConnectionFacts, 'client' | 'server'>) => oriented(model, ends).server;
+  const all = pathFacts(model).map(serverOf);
   const encrypted = new Set([...connections.tls.values()].flatMap(({ facts }) => (facts.reason === 'not-kafka' ? [] : serverOf(facts))));
-  const known = kafkaPortsAndHosts(cluster);
+  const known = kafkaPortsAndHosts(model);
   const isListener = (server: string) =>
     hasKafkaPort(server) || known.has(portOf(server)) || (encrypted.has(server) && (known.size === 0 || known.has(hostOf(server))));
   const likely = [
@@ -200,8 +200,8 @@ const kafkaServers = derived((cluster) => {
 /**
  * Whether the traffic of a server is Kafka, or may be Kafka but can't be read. Port 443 counts if the capture has no more likely server.
  */
-export function carriesKafka(cluster: Cluster, server: Server): boolean {
-  return kafkaServers(cluster).has(server.address);
+export function carriesKafka(model: Model, server: Server): boolean {
+  return kafkaServers(model).has(server.address);
 }
 
 export function isTls(bytes: Uint8Array): boolean {

@@ -1,8 +1,8 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
 import { elapsed, inOrder, isAfter } from '../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
+import { derived, type Model } from '../model/model.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
 import type { AnyResource } from './resources.ts';
@@ -21,9 +21,7 @@ export interface Failure extends Readonly<Omit<StoredFailure, 'failed' | 'recove
 }
 
 /** The errors and throttles of all APIs. */
-export const failuresOf = derived((cluster): readonly Failure[] =>
-  cluster.errors.all().map((failure) => resolvedFailure(cluster, failure)),
-);
+export const failuresOf = derived((model): readonly Failure[] => model.errors.all().map((failure) => resolvedFailure(model, failure)));
 
 /** The part of an episode that a filter selects. */
 export interface FailurePart extends Failure {
@@ -31,12 +29,12 @@ export interface FailurePart extends Failure {
 }
 
 /** The failures in `errors`, which may be the counts of only those exchanges that match a filter. */
-export function failurePartsOf(cluster: Cluster, errors: Cluster['errors']): FailurePart[] {
-  if (errors === cluster.errors) return failuresOf(cluster).map(asOwnPart);
+export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
+  if (errors === model.errors) return failuresOf(model).map(asOwnPart);
   const keyOf = ({ origin, code, resource }: Failure) => `${origin.client.serial} ${origin.apiKey} ${code} ${resource?.name}`;
-  const episodes = indexed(failuresOf(cluster), keyOf);
+  const episodes = indexed(failuresOf(model), keyOf);
   return errors.all().map((stored) => {
-    const part = resolvedFailure(cluster, stored);
+    const part = resolvedFailure(model, stored);
     const episode = episodes.get(keyOf(part))?.find(({ first, last }) => !isAfter(first, part.first) && !isAfter(part.first, last));
     return { ...part, episode: episode ?? part };
   });
@@ -47,17 +45,17 @@ function asOwnPart(episode: Failure): FailurePart {
   return Object.assign(episode, { episode });
 }
 
-export function resolvedFailure(cluster: Cluster, failure: StoredFailure): Failure {
+export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
   const { origin, resource, details, first, last } = failure;
-  const topic = resource?.typeName === 'TOPIC' ? topicAt(cluster, resource.name, origin.server) : null;
+  const topic = resource?.typeName === 'TOPIC' ? topicAt(model, resource.name, origin.server) : null;
   const groupId = resource?.typeName === 'GROUP' ? resource.name : details.group;
   return {
     ...failure,
     first,
     last,
-    broker: brokerAt(cluster, origin.server),
+    broker: brokerAt(model, origin.server),
     topic,
-    group: groupId === null ? null : groupAt(cluster, groupId, origin.server),
+    group: groupId === null ? null : groupAt(model, groupId, origin.server),
     isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
   };
 }
@@ -68,9 +66,9 @@ export function resourceOfFailure({ resource, topic, group }: Failure): AnyResou
 }
 
 /** The brokers that returned these errors. */
-export function brokersOf(cluster: Cluster, failures: readonly Failure[]): Broker[] {
+export function brokersOf(model: Model, failures: readonly Failure[]): Broker[] {
   const servers = failures.flatMap(({ origin, otherServers }) => [origin.server, ...(otherServers ?? [])]);
-  return unique(servers, (server) => brokerAt(cluster, server));
+  return unique(servers, (server) => brokerAt(model, server));
 }
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
@@ -105,9 +103,9 @@ export function countResponses(failures: readonly Failure[]): number {
 
 const clientAndError = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
 
-const failuresWithNames = derived((cluster) =>
+const failuresWithNames = derived((model) =>
   indexed(
-    failuresOf(cluster).filter(({ topic, isForUnnamedTopic }) => topic !== null && !isForUnnamedTopic),
+    failuresOf(model).filter(({ topic, isForUnnamedTopic }) => topic !== null && !isForUnnamedTopic),
     clientAndError,
   ),
 );
@@ -116,9 +114,9 @@ const failuresWithNames = derived((cluster) =>
  * Guesses which topic an error for a bare topic id was for, by the same errors that the client got for a name at the same moment.
  * A consumer of a deleted topic fetches it by id, for example, and commits its offsets by name.
  */
-export function sameErrorsByName(cluster: Cluster, failure: Failure): Failure[] {
-  return (failuresWithNames(cluster).get(clientAndError(failure)) ?? []).filter(
+export function sameErrorsByName(model: Model, failure: Failure): Failure[] {
+  return (failuresWithNames(model).get(clientAndError(failure)) ?? []).filter(
     ({ first, origin }) =>
-      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(cluster, origin.server, failure.origin.server),
+      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(model, origin.server, failure.origin.server),
   );
 }

@@ -1,6 +1,6 @@
 import { interned } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { clusterIdOf } from './brokers.ts';
 
@@ -22,22 +22,22 @@ export class Group {
 const groups = derived(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Group>>() }));
 
 /** The group that a message to or from a server named. */
-export function groupAt(cluster: Cluster, id: string, server: Server): Group {
-  const clusterId = clusterIdOf(cluster, server);
-  const all = groups(cluster);
+export function groupAt(model: Model, id: string, server: Server): Group {
+  const clusterId = clusterIdOf(model, server);
+  const all = groups(model);
   const byId = interned(all.byCluster, clusterId, () => new Map<string, Group>());
   return interned(byId, id, () => new Group(all.count++, id, clusterId));
 }
 
 /** The group in which the sender of a request reads its topic; null where the capture shows none or several. */
-export function groupOfReader(cluster: Cluster, { origin, topic }: Pick<PartitionEvent, 'origin' | 'topic'>): Group | null {
-  const id = cluster.groups.groupOf(origin.client, topic, origin.server);
-  return id === null ? null : groupAt(cluster, id, origin.server);
+export function groupOfReader(model: Model, { origin, topic }: Pick<PartitionEvent, 'origin' | 'topic'>): Group | null {
+  const id = model.groups.groupOf(origin.client, topic, origin.server);
+  return id === null ? null : groupAt(model, id, origin.server);
 }
 
 /** The requests that were rejected because another client had taken over their id. `group` is null for a transactional id. */
-export function fencingsOf(cluster: Cluster) {
-  return Array.from(cluster.exclusiveIds.fencings.values(), (fencing) => {
-    return { ...fencing, group: fencing.group === null ? null : groupAt(cluster, fencing.group, fencing.origin.server) };
+export function fencingsOf(model: Model) {
+  return Array.from(model.exclusiveIds.fencings.values(), (fencing) => {
+    return { ...fencing, group: fencing.group === null ? null : groupAt(model, fencing.group, fencing.origin.server) };
   });
 }

@@ -1,7 +1,7 @@
 import { compareTimes, elapsed, isAfter, leastElapsed } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import type { Cluster } from '../model/cluster.ts';
 import { type LeaderSign, type Service, STALE_MILLIS } from '../model/leader-signs.ts';
+import type { Model } from '../model/model.ts';
 import type { ListedState, PartitionState } from '../model/topics.ts';
 import { brokerAt, isAdvertised } from './brokers.ts';
 
@@ -12,11 +12,11 @@ export interface LeaderState extends PartitionState {
 }
 
 /** Merges the listed states of a partition with the other signs of its leader, in order of time. */
-export function leaderStates(cluster: Cluster, listed: readonly ListedState[], signs: readonly LeaderSign[]): readonly LeaderState[] {
+export function leaderStates(model: Model, listed: readonly ListedState[], signs: readonly LeaderSign[]): readonly LeaderState[] {
   if (signs.length === 0) return listed;
   // Without an epoch, a repeated listing may show that a leader has returned.
   const repeated = listed.flatMap((state) => (state.leaderEpoch < 0 ? { ...state, since: state.seen } : []));
-  const claims: LeaderState[] = [...listed, ...repeated, ...signs.flatMap((sign) => claimsOf(cluster, sign))];
+  const claims: LeaderState[] = [...listed, ...repeated, ...signs.flatMap((sign) => claimsOf(model, sign))];
   const epochSeen = new Map(listed.map(({ leaderEpoch, seen }) => [leaderEpoch, leaderEpoch < 0 ? null : seen]));
   const servedUntil = new Map<number, PacketPosition>();
   const leaders = new Set<number>();
@@ -64,16 +64,16 @@ function isBacklog({ first, last }: Service): boolean {
 }
 
 /** A served request counts from when it was sent, since its response may come long after the broker has lost the partition. */
-function claimsOf(cluster: Cluster, sign: LeaderSign): LeaderState[] {
+function claimsOf(model: Model, sign: LeaderSign): LeaderState[] {
   const { server, first, last } = sign.first;
   const claim = (leader: number, leaderEpoch: number, since: PacketPosition): LeaderState => {
     return { leader, leaderEpoch, isr: [], replicas: [], since, server, sign };
   };
   if (sign.kind === 'named') return [claim(sign.leader, sign.leaderEpoch, last)];
-  const { nodeId } = brokerAt(cluster, server);
+  const { nodeId } = brokerAt(model, server);
   // A listener that no broker advertises, or that several do, may be a proxy that accepts records for any leader.
   const isBroker =
-    sign.kind === 'follower' || (isAdvertised(cluster, server) && !cluster.bootstraps.sharedAddresses.get(server, server.address));
+    sign.kind === 'follower' || (isAdvertised(model, server) && !model.bootstraps.sharedAddresses.get(server, server.address));
   if (nodeId === null || !isBroker) return [];
   // A leader that is cut off from its cluster goes on accepting acks=1, so the end of such a period proves nothing.
   return (sign.kind === 'acks=1' ? [first] : [first, sign.last]).map((since) => claim(nodeId, -1, since));

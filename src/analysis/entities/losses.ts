@@ -9,8 +9,8 @@ import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../origin/timings.ts';
 import { MIN_TIMEOUT_MILLIS } from '../../protocol/decode/records/resends.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import type { Leadership } from '../model/leadership.ts';
+import { derived, type Model } from '../model/model.ts';
 import { type OffsetRange, shareTimestamps } from '../model/offset-ranges.ts';
 import { ACKS_ALL } from '../model/traffic.ts';
 import type { Produced } from '../model/traffic-events.ts';
@@ -43,23 +43,23 @@ export interface Loss {
   readonly doubt: Doubt | null;
 }
 
-const allLosses = derived((cluster) => truncatedLeaderships(cluster).flatMap((each) => lossesIn(cluster, each)));
+const allLosses = derived((model) => truncatedLeaderships(model).flatMap((each) => lossesIn(model, each)));
 
 /** The proven losses. */
-export const lossesOf = derived((cluster) => allLosses(cluster).filter(({ doubt }) => doubt === null));
+export const lossesOf = derived((model) => allLosses(model).filter(({ doubt }) => doubt === null));
 
-export function possibleLossesOf(cluster: Cluster): Loss[] {
-  return allLosses(cluster).filter(({ doubt }) => doubt !== null);
+export function possibleLossesOf(model: Model): Loss[] {
+  return allLosses(model).filter(({ doubt }) => doubt !== null);
 }
 
-function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
+function lossesIn(model: Model, truncated: TruncatedLeadership): Loss[] {
   const { partition, leadership, truncations, nearby } = truncated;
-  const verdicts = truncations.map((each) => ({ ...each, topic: topicAfter(cluster, truncated, each) }));
+  const verdicts = truncations.map((each) => ({ ...each, topic: topicAfter(model, truncated, each) }));
   const newest = maxOf(leadership.ranges, ({ maxTimestamp }) => maxTimestamp);
   const retries = nearby
     .filter((each) => !each.isKnownFromFetches || isLater(each, leadership))
     .flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newest));
-  const acknowledgedBy = brokerAt(cluster, leadership.first.server);
+  const acknowledgedBy = brokerAt(model, leadership.first.server);
   return leadership.ranges.flatMap((range): Loss | [] => {
     const verdict = verdicts.find((each) => isCutOff(range, each));
     // A mock broker may give every batch the same offset, so a single batch needs a cause.
@@ -77,16 +77,16 @@ function lossesIn(cluster: Cluster, truncated: TruncatedLeadership): Loss[] {
     const firstOffset = firstCutOffset(range, truncatedAt);
     const records = range.records - (firstOffset - range.from);
     if (records <= 0) return [];
-    const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayHaveTimedOut(range) && lacksBytes(cluster) ? 'retry' : null;
-    const brokers = { acknowledgedBy, missingAt: brokerAt(cluster, proof.server) };
+    const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayHaveTimedOut(range) && lacksBytes(model) ? 'retry' : null;
+    const brokers = { acknowledgedBy, missingAt: brokerAt(model, proof.server) };
     return { partition, leadership, origin, acks, records, firstOffset, lastOffset: range.to - 1, proof, truncatedAt, doubt, ...brokers };
   });
 }
 
 /** Whether the log that went on after a truncation is of the same topic, or of a new one with its name. */
-function topicAfter(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): 'same' | 'new' | 'unknown' {
-  if (isSameTopic(cluster, truncated, truncation)) return 'same';
-  return isNewTopic(cluster, truncated, truncation) ? 'new' : 'unknown';
+function topicAfter(model: Model, truncated: TruncatedLeadership, truncation: Truncation): 'same' | 'new' | 'unknown' {
+  if (isSameTopic(model, truncated, truncation)) return 'same';
+  return isNewTopic(model, truncated, truncation) ? 'new' : 'unknown';
 }
 
 /**
@@ -121,23 +121,23 @@ function isRetry(copy: OffsetRange, range: OffsetRange): boolean {
 }
 
 /** Whether the capture may lack requests or responses that were delivered. Connections that were not read at all may not even be Kafka. */
-function lacksBytes({ capture }: Cluster): boolean {
+function lacksBytes({ capture }: Model): boolean {
   return capture.record?.unread.some((each) => hidesTraffic(each) && each.diagnostic !== 'not-kafka') === true;
 }
 
 /** Whether something explains the truncation, other than a topic that was created again. */
-function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncation: Truncation): boolean {
+function isSameTopic(model: Model, truncated: TruncatedLeadership, truncation: Truncation): boolean {
   const { offset, proof, former, successor } = truncation;
-  if (successor === null) return proof.apiKey === FETCH || isTopicIdUnchanged(cluster, truncated, proof);
+  if (successor === null) return proof.apiKey === FETCH || isTopicIdUnchanged(model, truncated, proof);
   // The epochs of a new topic begin at 0 again.
   const formerEpoch = Math.max(former.epoch, former.listedEpoch);
   const isLaterEpoch = (epoch: number) => truncated.leadership.topicId !== null && formerEpoch >= 0 && epoch > formerEpoch;
   if (isLaterEpoch(successor.epoch)) return true;
-  if (isNewTopic(cluster, truncated, truncation)) return false;
+  if (isNewTopic(model, truncated, truncation)) return false;
   if (isLaterEpoch(successor.listedEpoch) || hasStopped(former, proof)) return true;
-  const broker = brokerAt(cluster, proof.server);
-  if (broker === brokerAt(cluster, former.first.server)) return false;
-  if (wasOutsideIsr(cluster, truncated.partition, broker, proof)) return true;
+  const broker = brokerAt(model, proof.server);
+  if (broker === brokerAt(model, former.first.server)) return false;
+  if (wasOutsideIsr(model, truncated.partition, broker, proof)) return true;
   // Any leader change can lose what was written with acks=1, but only at the end of the log. Without a later epoch, the successor must
   // have at least half of the log.
   const isReplicated = [former, truncated.leadership].some(({ ranges }) => ranges.some(({ acks, to }) => acks === ACKS_ALL && to > offset));
@@ -149,25 +149,21 @@ function isSameTopic(cluster: Cluster, truncated: TruncatedLeadership, truncatio
  * if the old id was still in use afterwards, or if a complete capture lists a later epoch under it.
  */
 function isTopicIdUnchanged(
-  cluster: Cluster,
+  model: Model,
   { partition: { topic, index }, leadership, nearby }: TruncatedLeadership,
   proof: Origin,
 ): boolean {
   const { topicId, epoch } = leadership;
   if (topicId === null || nearby.some((each) => each.topicId === topicId && isAfter(each.last.first, proof.first))) return true;
-  return !lacksBytes(cluster) && topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
+  return !lacksBytes(model) && topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
 }
 
 /** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */
-function isNewTopic(
-  cluster: Cluster,
-  { partition: { topic }, leadership }: TruncatedLeadership,
-  { proof, successor }: Truncation,
-): boolean {
+function isNewTopic(model: Model, { partition: { topic }, leadership }: TruncatedLeadership, { proof, successor }: Truncation): boolean {
   const { topicId, first, end } = leadership;
   if (topicId === null ? end?.errorCode === UNKNOWN_TOPIC && !hasStopped(leadership, proof) : topicId !== topic.id) return true;
-  if (successor?.epoch === 0 && brokerAt(cluster, proof.server) !== brokerAt(cluster, first.server)) return true;
-  const deletions = operationsOnTopic(cluster, topic, 'topic-deleted');
+  if (successor?.epoch === 0 && brokerAt(model, proof.server) !== brokerAt(model, first.server)) return true;
+  const deletions = operationsOnTopic(model, topic, 'topic-deleted');
   return deletions.some(({ origin }) => isAfter(origin.first, first.first) && isAfter(proof.last, origin.first));
 }
 
@@ -181,15 +177,15 @@ function hasStopped({ ranges, last }: Leadership, proof: Origin): boolean {
 }
 
 /** Whether the last ISR that was listed before a broker became the leader lacked that replica. */
-export function wasOutsideIsr(cluster: Cluster, partition: Partition, { nodeId }: Broker, asLeader: Origin): boolean {
-  const states = historiesOf(cluster, partition).flatMap((history) => history.states);
+export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Broker, asLeader: Origin): boolean {
+  const states = historiesOf(model, partition).flatMap((history) => history.states);
   const before = states.findLast(({ leader, isr, since }) => leader !== nodeId && isr.length > 0 && isAfter(asLeader.last, since));
   return before?.replicas.some((replica) => replica === nodeId && !before.isr.includes(replica)) ?? false;
 }
 
-const truncatedRanges = derived((cluster) =>
+const truncatedRanges = derived((model) =>
   indexed(
-    truncatedLeaderships(cluster).flatMap(({ partition, leadership, truncations }) =>
+    truncatedLeaderships(model).flatMap(({ partition, leadership, truncations }) =>
       leadership.ranges.flatMap((range) => {
         const truncation = truncations.find((each) => isCutOff(range, each));
         return truncation === undefined ? [] : { ...range, partition, from: firstCutOffset(range, truncation.offset) };
@@ -200,9 +196,9 @@ const truncatedRanges = derived((cluster) =>
 );
 
 /** Whether a batch that a broker appended is no longer in the log, even if a retry wrote its records again. */
-export function isRemoved(cluster: Cluster, { origin, topic, partition: index, baseOffset }: Produced): boolean {
-  const partition = topicAt(cluster, topic, origin.server).partition(index);
-  return (truncatedRanges(cluster).get(origin.endpoint) ?? []).some(
+export function isRemoved(model: Model, { origin, topic, partition: index, baseOffset }: Produced): boolean {
+  const partition = topicAt(model, topic, origin.server).partition(index);
+  return (truncatedRanges(model).get(origin.endpoint) ?? []).some(
     (range) =>
       range.partition === partition &&
       range.origin.server === origin.server &&
@@ -213,11 +209,11 @@ export function isRemoved(cluster: Cluster, { origin, topic, partition: index, b
 }
 
 /** Whether a leader change may have removed one of two acknowledged copies of a batch, although the capture doesn't show it. */
-export function mayBeRemoved(cluster: Cluster, original: Produced, retry: Produced): boolean {
+export function mayBeRemoved(model: Model, original: Produced, retry: Produced): boolean {
   if (original.acks === ACKS_ALL) return false;
   const { server, last } = retry.origin;
-  if (brokerAt(cluster, original.origin.server) !== brokerAt(cluster, server)) return true;
-  return (cluster.traffic.logOf(retry)?.history?.leaderships ?? []).some(({ end }) => {
+  if (brokerAt(model, original.origin.server) !== brokerAt(model, server)) return true;
+  return (model.traffic.logOf(retry)?.history?.leaderships ?? []).some(({ end }) => {
     const millis = end?.errorCode && end.origin.server === server ? elapsed(last, end.origin.last) : Number.NaN;
     return millis >= 0 && millis < REQUEST_TIMEOUT_MILLIS;
   });

@@ -2,8 +2,8 @@ import { indexed, type NonEmpty } from '../../base/collections.ts';
 import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
+import { derived, type Model } from '../model/model.ts';
 import { type Participant, PENDING } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 
@@ -27,11 +27,11 @@ export interface Membership {
 }
 
 /** The membership of each group of which the capture shows a member. */
-export const memberships = derived((cluster): ReadonlyMap<Group, Membership> => {
-  const inRebalances = [...cluster.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
-  const byGroup = indexed(inRebalances, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
+export const memberships = derived((model): ReadonlyMap<Group, Membership> => {
+  const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
+  const byGroup = indexed(inRebalances, ({ groupId, origin }) => groupAt(model, groupId, origin.server));
   const all = new Map<Group, Membership>();
-  for (const [group, members] of indexed(cluster.groups.members(), (member) => groupOfMember(cluster, member))) {
+  for (const [group, members] of indexed(model.groups.members(), (member) => groupOfMember(model, member))) {
     const { latest } = members.reduce((one, other) => (isAfter(other.latest.last, one.latest.last) ? other : one));
     const participants = byGroup.get(group) ?? [];
     const rebalancedAt = completedRebalances(participants);
@@ -40,31 +40,31 @@ export const memberships = derived((cluster): ReadonlyMap<Group, Membership> => 
   return all;
 });
 
-export function groupOfMember(cluster: Cluster, { groupId, latest }: Member): Group {
-  return groupAt(cluster, groupId, latest.server);
+export function groupOfMember(model: Model, { groupId, latest }: Member): Group {
+  return groupAt(model, groupId, latest.server);
 }
 
 /** The past and present members of a group, in the order in which they appeared. */
-export function membersOf(cluster: Cluster, group: Group): readonly Member[] {
-  return memberships(cluster).get(group)?.members ?? [];
+export function membersOf(model: Model, group: Group): readonly Member[] {
+  return memberships(model).get(group)?.members ?? [];
 }
 
 /** Each pair of a client and a group of which it was a member. A static member may have moved to another host. */
-const clientsInGroups = derived((cluster) => {
+const clientsInGroups = derived((model) => {
   const pairs = new Set<string>();
-  for (const { group, members } of memberships(cluster).values())
+  for (const { group, members } of memberships(model).values())
     for (const { origin, latest } of members) for (const { client } of [origin, latest]) pairs.add(`${client.serial} ${group.serial}`);
   return pairs;
 });
 
 /** Whether the client was a member of the group at any time in the capture. */
-export function isMemberOf(cluster: Cluster, client: Client, group: Group): boolean {
-  return clientsInGroups(cluster).has(`${client.serial} ${group.serial}`);
+export function isMemberOf(model: Model, client: Client, group: Group): boolean {
+  return clientsInGroups(model).has(`${client.serial} ${group.serial}`);
 }
 
 /** Whether a member left, was removed, or was silent for longer than its session timeout while the group went on. */
-export function isGone(cluster: Cluster, member: Member): boolean {
-  const { latest = member.latest } = memberships(cluster).get(groupOfMember(cluster, member)) ?? {};
+export function isGone(model: Model, member: Member): boolean {
+  const { latest = member.latest } = memberships(model).get(groupOfMember(model, member)) ?? {};
   return member.end !== null || elapsed(member.latest.last, latest.last) > member.sessionTimeoutMillis;
 }
 

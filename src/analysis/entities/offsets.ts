@@ -1,6 +1,6 @@
 import { indexed, interned } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { GroupOffset } from '../model/offsets.ts';
 import { byTime, type Point } from '../model/series.ts';
 import { nextRecord } from '../model/skipped-offsets.ts';
@@ -17,25 +17,25 @@ export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group' |
   readonly atEnd?: CommittedOffset | undefined;
 }
 
-type OffsetStores = Pick<Cluster, 'offsets' | 'traffic'>;
+type OffsetStores = Pick<Model, 'offsets' | 'traffic'>;
 
 /** The committed offsets, one for each group and partition. `counts` may be the stores as they were at an earlier time. */
-export function committedOffsetsOf(cluster: Cluster, counts: OffsetStores = cluster): readonly CommittedOffset[] {
-  if (counts.offsets === cluster.offsets) return allOffsets(cluster);
-  const atEnd = new Map(allOffsets(cluster).map((offset) => [keyOf(offset), offset]));
-  return resolvedOffsets(cluster, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
+export function committedOffsetsOf(model: Model, counts: OffsetStores = model): readonly CommittedOffset[] {
+  if (counts.offsets === model.offsets) return allOffsets(model);
+  const atEnd = new Map(allOffsets(model).map((offset) => [keyOf(offset), offset]));
+  return resolvedOffsets(model, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
 }
 
-const allOffsets = derived((cluster) => resolvedOffsets(cluster, cluster));
-export const offsetsByGroup = derived((cluster) => indexed(allOffsets(cluster), ({ group }) => group));
+const allOffsets = derived((model) => resolvedOffsets(model, model));
+export const offsetsByGroup = derived((model) => indexed(allOffsets(model), ({ group }) => group));
 /** By the client that committed last. */
-export const offsetsByCommitter = derived((cluster) => indexed(allOffsets(cluster), ({ committer }) => committer?.client));
+export const offsetsByCommitter = derived((model) => indexed(allOffsets(model), ({ committer }) => committer?.client));
 
-function resolvedOffsets(cluster: Cluster, { offsets, traffic }: OffsetStores): CommittedOffset[] {
-  const logs = logsOf(cluster, traffic);
+function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): CommittedOffset[] {
+  const logs = logsOf(model, traffic);
   const resolved = Array.from(offsets.all(), (stored): CommittedOffset => {
-    const offset = withPartition(cluster, stored, stored.server);
-    return Object.assign(offset, { group: groupAt(cluster, offset.groupId, offset.server), log: logs.get(offset.partition) });
+    const offset = withPartition(model, stored, stored.server);
+    return Object.assign(offset, { group: groupAt(model, offset.groupId, offset.server), log: logs.get(offset.partition) });
   });
   const coordinators = new Map<Group, Server>();
   const mayRepeat = resolved.some(

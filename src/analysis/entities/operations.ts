@@ -1,6 +1,6 @@
 import { indexed } from '../../base/collections.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { Operation as StoredOperation } from '../model/operations.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type AnyResource, resourceAt } from './resources.ts';
@@ -20,21 +20,21 @@ export type Operation =
   | (Extract<StoredOperation, { acl: Acl }> & { readonly target: AnyResource });
 
 /** In order of time. */
-export function operationsOf(cluster: Cluster): Operation[] {
-  return cluster.operations.all().map((operation): Operation => {
+export function operationsOf(model: Model): Operation[] {
+  return model.operations.all().map((operation): Operation => {
     const { server } = operation.origin;
-    if ('topic' in operation) return { ...operation, topic: topicAt(cluster, operation.topic, server) };
-    if ('acl' in operation) return { ...operation, target: resourceAt(cluster, operation.acl, server) };
+    if ('topic' in operation) return { ...operation, topic: topicAt(model, operation.topic, server) };
+    if ('acl' in operation) return { ...operation, target: resourceAt(model, operation.acl, server) };
     if (!('group' in operation)) return operation;
-    const group = groupAt(cluster, operation.group, server);
+    const group = groupAt(model, operation.group, server);
     if (operation.kind === 'group-deleted') return { ...operation, group };
-    return { ...operation, group, topics: operation.topics.map((topic) => topicAt(cluster, topic, server)) };
+    return { ...operation, group, topics: operation.topics.map((topic) => topicAt(model, topic, server)) };
   });
 }
 
-const byTopic = derived((cluster) => indexed(operationsOf(cluster), (each) => ('topic' in each ? each.topic : null)));
+const byTopic = derived((model) => indexed(operationsOf(model), (each) => ('topic' in each ? each.topic : null)));
 
 /** The operations of one kind on a topic, in order of time. */
-export function operationsOnTopic(cluster: Cluster, topic: Topic, kind: Operation['kind']): Operation[] {
-  return (byTopic(cluster).get(topic) ?? []).filter((each) => each.kind === kind);
+export function operationsOnTopic(model: Model, topic: Topic, kind: Operation['kind']): Operation[] {
+  return (byTopic(model).get(topic) ?? []).filter((each) => each.kind === kind);
 }

@@ -1,8 +1,8 @@
 import { indexed } from '../../base/collections.ts';
 import type { Origin } from '../../origin/origin.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
 import type { GroupStart as StoredStart } from '../model/group-starts.ts';
+import { derived, type Model } from '../model/model.ts';
 import { brokerAt } from './brokers.ts';
 import { type Group, groupOfReader } from './groups.ts';
 import { type InPartition, inPartition, type Partition, type Topic, withPartition } from './topics.ts';
@@ -23,21 +23,21 @@ export type FetchPosition = InPartition<Omit<StoredPosition, 'group' | 'requeste
 export type GroupStart = InPartition<StoredStart> & Reading;
 
 /** The fetch positions of all consumers, in the order of their connections. */
-export const positionsOf = derived((cluster): FetchPosition[] => {
-  const stored = cluster.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
+export const positionsOf = derived((model): FetchPosition[] => {
+  const stored = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
   return stored.map((position) => {
     const { origin, nameOrId: topic } = position;
-    return Object.assign(withPartition(cluster, position, origin.server), { group: groupOfReader(cluster, { origin, topic }) });
+    return Object.assign(withPartition(model, position, origin.server), { group: groupOfReader(model, { origin, topic }) });
   });
 });
 
-export const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ origin }) => origin.client));
+export const positionsByClient = derived((model) => indexed(positionsOf(model), ({ origin }) => origin.client));
 
-export function groupStartsOf(cluster: Cluster): GroupStart[] {
-  return cluster.groupStarts.all().map((start) => ({ ...inPartition(cluster, start), group: groupOfReader(cluster, start) }));
+export function groupStartsOf(model: Model): GroupStart[] {
+  return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfReader(model, start) }));
 }
 
 /** The connections that fetch from each broker. */
-export function fetchersByBroker(cluster: Cluster) {
-  return indexed(cluster.fetchers.all(), ({ latest }) => brokerAt(cluster, latest.origin.server));
+export function fetchersByBroker(model: Model) {
+  return indexed(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.origin.server));
 }

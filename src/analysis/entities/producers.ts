@@ -1,6 +1,6 @@
 import { grouped, indexed, sumOf } from '../../base/collections.ts';
 import type { Origin } from '../../origin/origin.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
 import { isRemoved, mayBeRemoved } from './losses.ts';
@@ -10,51 +10,49 @@ import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts'
 /** A transactional producer in one partition. */
 export type Writer = InPartition<TransactionalWriter>;
 
-export const writersOf = derived((cluster): Writer[] =>
-  Array.from(cluster.transactions.writers.values(), (each) => inPartition(cluster, each)),
-);
+export const writersOf = derived((model): Writer[] => Array.from(model.transactions.writers.values(), (each) => inPartition(model, each)));
 
 /** The topics to which a transaction wrote. */
-export function topicsWrittenBy(cluster: Cluster, { writes }: Transaction): Topic[] {
-  return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(cluster, nameOrId, server));
+export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] {
+  return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(model, nameOrId, server));
 }
 
-const abortedWritesIn = derived((cluster) =>
-  indexed(cluster.transactions.abortedWrites(), ({ log }) => topicAt(cluster, log.nameOrId, log.server).partition(log.index)),
+const abortedWritesIn = derived((model) =>
+  indexed(model.transactions.abortedWrites(), ({ log }) => topicAt(model, log.nameOrId, log.server).partition(log.index)),
 );
 
 /**
  * How many records of aborted transactions a connection fetched, at least. Brokers list aborted transactions only for read_committed
  * (`LocalLog.read`), so this uses the aborts that the capture shows at the producers.
  */
-export function abortedRecordsRead(cluster: Cluster, { origin, partition, since, firstOffset, furthest }: FetchPosition): number {
+export function abortedRecordsRead(model: Model, { origin, partition, since, firstOffset, furthest }: FetchPosition): number {
   // The offsets that a consumer has skipped are not known.
   if (firstOffset < 0 || since !== origin.first) return 0;
-  return sumOf(abortedWritesIn(cluster).get(partition) ?? [], (write) => {
+  return sumOf(abortedWritesIn(model).get(partition) ?? [], (write) => {
     const unread = Math.max(0, firstOffset - write.firstOffset) + Math.max(0, write.nextOffset - furthest);
     return Math.max(0, write.records - unread);
   });
 }
 
 /** The records whose timestamps are far from the capture's clock, by client and topic. */
-export function skewedRecordsOf(cluster: Cluster) {
-  return Array.from(cluster.producers.skewed.values(), (each) => inPartition(cluster, each));
+export function skewedRecordsOf(model: Model) {
+  return Array.from(model.producers.skewed.values(), (each) => inPartition(model, each));
 }
 
 /**
  * The batches that were sent again and of which no copy is known to have left the log, by client, topic and certainty. `original` and
  * `retry` are the copies of the first batch. `records` counts the extra copies, and `distinctRecords` counts each record once.
  */
-export const duplicatesOf = derived((cluster) => {
+export const duplicatesOf = derived((model) => {
   // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
-  const ignored = new Set(cluster.connections.unanswered.all().flatMap(({ login, origin }) => (login === 'expired' ? origin.first : [])));
-  const repeats = cluster.producers.repeats
+  const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, origin }) => (login === 'expired' ? origin.first : [])));
+  const repeats = model.producers.repeats
     .all()
     .filter(({ original }) => !ignored.has(original.origin.first))
-    .filter(({ original, retry }) => !isRemoved(cluster, original) && !isRemoved(cluster, retry))
+    .filter(({ original, retry }) => !isRemoved(model, original) && !isRemoved(model, retry))
     .map(({ original, retry, isProven: areAcknowledged }) => {
-      const isProven = areAcknowledged && !mayBeRemoved(cluster, original, retry);
-      return { original, retry: inPartition(cluster, retry), isProven };
+      const isProven = areAcknowledged && !mayBeRemoved(model, original, retry);
+      return { original, retry: inPartition(model, retry), isProven };
     });
   return grouped(repeats, ({ retry, isProven }) => [retry.origin.client.serial, retry.topic, isProven]).map((group) => {
     const batches = grouped(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
@@ -69,8 +67,8 @@ export const duplicatesOf = derived((cluster) => {
 });
 
 /** The Produce requests with acks=0 that were the last request of their connection. */
-export function unacknowledgedWrites(cluster: Cluster): { readonly origin: Origin; readonly topics: readonly Topic[] }[] {
-  return [...cluster.connections.closeTriggers.values()]
+export function unacknowledgedWrites(model: Model): { readonly origin: Origin; readonly topics: readonly Topic[] }[] {
+  return [...model.connections.closeTriggers.values()]
     .filter((trigger) => trigger.kind === 'acks-0')
-    .map(({ origin, topics }) => ({ origin, topics: topics.map((topic) => topicAt(cluster, topic, origin.server)) }));
+    .map(({ origin, topics }) => ({ origin, topics: topics.map((topic) => topicAt(model, topic, origin.server)) }));
 }

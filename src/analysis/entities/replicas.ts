@@ -1,6 +1,6 @@
 import { indexed, type NonEmpty } from '../../base/collections.ts';
 import { compareTimes } from '../../origin/instants.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { ListedState } from '../model/topics.ts';
 import { brokerWithId } from './brokers.ts';
 import { type LeaderState, leaderStates } from './leaders.ts';
@@ -15,23 +15,23 @@ interface PartitionHistory {
   readonly leaders: readonly LeaderState[];
 }
 
-const changesByPartition = derived((cluster) =>
-  indexed(cluster.topics.changes.values(), ({ topic, partition, to }) => topicAt(cluster, topic, to.server).partition(partition)),
+const changesByPartition = derived((model) =>
+  indexed(model.topics.changes.values(), ({ topic, partition, to }) => topicAt(model, topic, to.server).partition(partition)),
 );
 
 /** A server of each topic's cluster. */
 const serversByTopic = derived(
-  (cluster) => new Map(Array.from(cluster.topics.partitions('signs'), ({ topic, server }) => [topicAt(cluster, topic, server), server])),
+  (model) => new Map(Array.from(model.topics.partitions('signs'), ({ topic, server }) => [topicAt(model, topic, server), server])),
 );
 
-export function leaderSignsOf(cluster: Cluster, { topic, index }: Partition) {
-  const server = topic.clusterId === null ? undefined : serversByTopic(cluster).get(topic);
-  return topic.clusterId !== null && server === undefined ? [] : cluster.topics.signsOf(topic.name, index, server);
+export function leaderSignsOf(model: Model, { topic, index }: Partition) {
+  const server = topic.clusterId === null ? undefined : serversByTopic(model).get(topic);
+  return topic.clusterId !== null && server === undefined ? [] : model.topics.signsOf(topic.name, index, server);
 }
 
 /** One history for each time that the partition's topic was created, in order of time. */
-export function historiesOf(cluster: Cluster, partition: Partition): PartitionHistory[] {
-  const changed = changesByPartition(cluster).get(partition) ?? [];
+export function historiesOf(model: Model, partition: Partition): PartitionHistory[] {
+  const changed = changesByPartition(model).get(partition) ?? [];
   const latest = partition.topic.stateOf(partition.index);
   const lives: NonEmpty<ListedState[]> = [[]];
   let states = lives[0];
@@ -44,29 +44,28 @@ export function historiesOf(cluster: Cluster, partition: Partition): PartitionHi
     }
     states.push(state);
   }
-  const leaders = leaderStates(cluster, states, leaderSignsOf(cluster, partition));
+  const leaders = leaderStates(model, states, leaderSignsOf(model, partition));
   return lives.map((each) => ({ partition, states: each, leaders: each === states ? leaders : each }));
 }
 
 /** The partitions with a listed state or a sign of their leader. */
-export function knownPartitions(cluster: Cluster, which: 'all' | 'eventful'): Set<Partition> {
-  const all = new Set(changesByPartition(cluster).keys());
-  for (const { topic, partition, server } of cluster.topics.partitions(which))
-    all.add(topicAt(cluster, topic, server).partition(partition));
+export function knownPartitions(model: Model, which: 'all' | 'eventful'): Set<Partition> {
+  const all = new Set(changesByPartition(model).keys());
+  for (const { topic, partition, server } of model.topics.partitions(which)) all.add(topicAt(model, topic, server).partition(partition));
   return all;
 }
 
 /** The histories of the partitions that may have changed, or are offline or under-replicated. */
-export const partitionHistories = derived((cluster) =>
-  [...knownPartitions(cluster, 'eventful')].flatMap((partition) => historiesOf(cluster, partition)),
+export const partitionHistories = derived((model) =>
+  [...knownPartitions(model, 'eventful')].flatMap((partition) => historiesOf(model, partition)),
 );
 
 /** The changes of each partition's listed state, in order of time. `leader` is the leader after the change. */
-export const partitionChanges = derived((cluster) =>
-  partitionHistories(cluster)
+export const partitionChanges = derived((model) =>
+  partitionHistories(model)
     .flatMap(({ partition: { topic }, states }) =>
       states.slice(1).map((to, index) => {
-        const leader = to.leader < 0 ? null : brokerWithId(cluster, to.leader, to.server);
+        const leader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
         return { topic, leader, from: states[index] as ListedState, to };
       }),
     )

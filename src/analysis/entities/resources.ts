@@ -3,8 +3,8 @@ import type { ConfigChange, ConfigResource } from '../../configs/facts.ts';
 import type { Server } from '../../origin/server.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { NamedResource } from '../model/errors.ts';
+import type { Model } from '../model/model.ts';
 import { brokerAt, brokerWithId } from './brokers.ts';
 import { Group, groupAt } from './groups.ts';
 import { Topic, topicAt } from './topics.ts';
@@ -18,9 +18,9 @@ export type AnyResource = Topic | Group | NamedResource;
 /** A resource that has configs, with a server that identifies its cluster. */
 export type PlacedResource = Pick<ConfigChange, 'resource' | 'server'>;
 
-export function resourceAt(cluster: Cluster, resource: NamedResource, server: Server): AnyResource {
-  if (resource.typeName === 'TOPIC') return topicAt(cluster, resource.name, server);
-  return resource.typeName === 'GROUP' ? groupAt(cluster, resource.name, server) : resource;
+export function resourceAt(model: Model, resource: NamedResource, server: Server): AnyResource {
+  if (resource.typeName === 'TOPIC') return topicAt(model, resource.name, server);
+  return resource.typeName === 'GROUP' ? groupAt(model, resource.name, server) : resource;
 }
 
 export function namedResource(resource: AnyResource | Resource): NamedResource {
@@ -30,22 +30,22 @@ export function namedResource(resource: AnyResource | Resource): NamedResource {
 }
 
 /** The topic that has these configs. The resource must be a topic. */
-export function topicOfConfig(cluster: Cluster, { resource, server }: PlacedResource): Topic {
-  return topicAt(cluster, resource.name, server);
+export function topicOfConfig(model: Model, { resource, server }: PlacedResource): Topic {
+  return topicAt(model, resource.name, server);
 }
 
 /** The topics, groups and brokers among resources. */
-export function entitiesOfConfigs(cluster: Cluster, all: readonly PlacedResource[]) {
+export function entitiesOfConfigs(model: Model, all: readonly PlacedResource[]) {
   const ofType = (type: number) => all.filter(({ resource }) => resource.type === type);
   const nodes = ofType(BROKER).filter(({ resource }) => /^\d+$/.test(resource.name));
   return {
-    topics: unique(ofType(TOPIC), (each) => topicOfConfig(cluster, each)),
-    groups: unique(ofType(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
-    brokers: unique(nodes, ({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
+    topics: unique(ofType(TOPIC), (each) => topicOfConfig(model, each)),
+    groups: unique(ofType(GROUP), ({ resource, server }) => groupAt(model, resource.name, server)),
+    brokers: unique(nodes, ({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
   };
 }
 
 /** What each broker reported of a resource's configs. */
-export function descriptionsByBroker(cluster: Cluster, { descriptions }: ConfigResource) {
-  return indexed(descriptions, ({ server }) => brokerAt(cluster, server));
+export function descriptionsByBroker(model: Model, { descriptions }: ConfigResource) {
+  return indexed(descriptions, ({ server }) => brokerAt(model, server));
 }

@@ -1,6 +1,6 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
 import type { Client } from '../../origin/origin.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { SharePartition as StoredPartition } from '../model/share-partitions.ts';
 import type { DeliveryCounts, ShareEvent, ShareDelivery as StoredDelivery, ShareOffset as StoredOffset } from '../model/shares.ts';
 import { type Group, groupAt } from './groups.ts';
@@ -17,21 +17,21 @@ export type ShareOffset = InShareGroup<StoredOffset>;
 
 export type SharePartition = InShareGroup<StoredPartition>;
 
-function inShareGroup<Event extends ShareEvent>(cluster: Cluster, event: Event): InShareGroup<Event> {
-  return { ...inPartition(cluster, event), group: groupAt(cluster, event.group, event.origin.server) };
+function inShareGroup<Event extends ShareEvent>(model: Model, event: Event): InShareGroup<Event> {
+  return { ...inPartition(model, event), group: groupAt(model, event.group, event.origin.server) };
 }
 
 /**
  * One delivery for each share group, partition and client; a topic that was created again has separate ones. `shares` may be the counts of
  * only those exchanges that match a filter.
  */
-export function shareDeliveriesIn(cluster: Cluster, shares = cluster.shares): ShareDelivery[] {
-  return Array.from(shares.deliveries.values(), (delivery) => ({ ...inShareGroup(cluster, delivery), client: delivery.origin.client }));
+export function shareDeliveriesIn(model: Model, shares = model.shares): ShareDelivery[] {
+  return Array.from(shares.deliveries.values(), (delivery) => ({ ...inShareGroup(model, delivery), client: delivery.origin.client }));
 }
 
 /** One offset for each share group and partition. `shares` may be the store as it was at an earlier time. */
-export function shareOffsetsIn(cluster: Cluster, shares = cluster.shares): ShareOffset[] {
-  return Array.from(shares.offsets.values(), (offset) => inShareGroup(cluster, offset));
+export function shareOffsetsIn(model: Model, shares = model.shares): ShareOffset[] {
+  return Array.from(shares.offsets.values(), (offset) => inShareGroup(model, offset));
 }
 
 export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts {
@@ -49,6 +49,6 @@ export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts 
 }
 
 /** The partitions of share groups, with the records that are in flight. */
-export const sharePartitionsOf = derived((cluster): SharePartition[] =>
-  Array.from(cluster.sharePartitions.all(), (partition) => inShareGroup(cluster, partition)),
+export const sharePartitionsOf = derived((model): SharePartition[] =>
+  Array.from(model.sharePartitions.all(), (partition) => inShareGroup(model, partition)),
 );

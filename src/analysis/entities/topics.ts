@@ -1,7 +1,7 @@
 import { indexed, interned, unique } from '../../base/collections.ts';
 import type { Server } from '../../origin/server.ts';
 import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../model/small-index.ts';
 import type { ListedState } from '../model/topics.ts';
 import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/traffic.ts';
@@ -18,26 +18,26 @@ export class Topic {
   readonly name: string;
   /** Null unless the capture has several clusters. */
   readonly clusterId: string | null;
-  readonly #cluster: Cluster;
+  readonly #model: Model;
   readonly #seenAt: Server;
   #partitions: SmallIndex<Partition> = NO_ITEMS;
 
-  constructor(cluster: Cluster, serial: number, name: string, seenAt: Server) {
+  constructor(model: Model, serial: number, name: string, seenAt: Server) {
     this.serial = serial;
     this.name = name;
-    this.clusterId = clusterIdOf(cluster, seenAt);
-    this.#cluster = cluster;
+    this.clusterId = clusterIdOf(model, seenAt);
+    this.#model = model;
     this.#seenAt = seenAt;
   }
 
   /** The capture has only its id. */
   get isUnnamed(): boolean {
-    return this.#cluster.traffic.isId(this.name);
+    return this.#model.traffic.isId(this.name);
   }
 
   /** Its latest id. If that is null, a topic that the capture has only by its id may be this one. */
   get id(): string | null {
-    return this.isUnnamed ? this.name : this.#cluster.topics.id(this.name, this.#seenAt);
+    return this.isUnnamed ? this.name : this.#model.topics.id(this.name, this.#seenAt);
   }
 
   /**
@@ -45,7 +45,7 @@ export class Topic {
    * commits or subscribes to one by name means the same topic. Use it to relate facts, and print it only as an inference.
    */
   get likely(): Topic {
-    return likelyTopics(this.#cluster).get(this) ?? this;
+    return likelyTopics(this.#model).get(this) ?? this;
   }
 
   /** Whether {@link likely} is a guess. */
@@ -54,7 +54,7 @@ export class Topic {
   }
 
   get partitionCount(): number | null {
-    return this.#cluster.topics.partitionCount(this.name, this.#seenAt);
+    return this.#model.topics.partitionCount(this.name, this.#seenAt);
   }
 
   /** The node ids that hold a replica of any partition; none where that isn't known. */
@@ -64,24 +64,24 @@ export class Topic {
 
   /** The replicas of each partition; empty for those where that isn't known. */
   get replicaLists(): (readonly number[])[] {
-    return this.#cluster.topics.replicasOf(this.name, this.#seenAt);
+    return this.#model.topics.replicasOf(this.name, this.#seenAt);
   }
 
   /** What each client wrote to the topic, or read from it. */
   get flows(): readonly Flow[] {
-    return flowsByTopic(this.#cluster).get(this) ?? [];
+    return flowsByTopic(this.#model).get(this) ?? [];
   }
 
   partition(index: number): Partition {
     for (const known of candidates(this.#partitions, index)) if (known.index === index) return known;
-    const partition = new Partition(this.#cluster, this, index);
+    const partition = new Partition(this.#model, this, index);
     this.#partitions = withItem(this.#partitions, partition, (each) => each.index);
     return partition;
   }
 
   /** The latest leader and ISR of a partition. */
   stateOf(partition: number): ListedState | undefined {
-    return this.#cluster.topics.partition(this.name, partition, this.#seenAt);
+    return this.#model.topics.partition(this.name, partition, this.#seenAt);
   }
 
   /** For `grouped`. */
@@ -94,12 +94,12 @@ export class Topic {
 export class Partition {
   readonly topic: Topic;
   readonly index: number;
-  readonly #cluster: Cluster;
+  readonly #model: Model;
 
-  constructor(cluster: Cluster, topic: Topic, index: number) {
+  constructor(model: Model, topic: Topic, index: number) {
     this.topic = topic;
     this.index = index;
-    this.#cluster = cluster;
+    this.#model = model;
   }
 
   /** The same partition of {@link Topic.likely}. */
@@ -110,56 +110,56 @@ export class Partition {
   /** Null if it has none, or if the capture doesn't show it. */
   get leader(): Broker | null {
     const state = this.topic.stateOf(this.index);
-    return state === undefined || state.leader < 0 ? null : brokerWithId(this.#cluster, state.leader, state.server);
+    return state === undefined || state.leader < 0 ? null : brokerWithId(this.#model, state.leader, state.server);
   }
 
   /** Its traffic at all brokers; undefined if it had none. */
   get log(): PartitionLog | undefined {
-    return logsOf(this.#cluster).get(this);
+    return logsOf(this.#model).get(this);
   }
 
   /** Its high watermark as each server showed it, under any name or id that the topic may have. */
   get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark'>[] {
     const keys = new Set([this.topic, this.topic.likely].flatMap(({ name, id }) => [name, id ?? name]));
-    return [...keys].flatMap((key) => this.#cluster.traffic.logsOf(key, this.index));
+    return [...keys].flatMap((key) => this.#model.traffic.logsOf(key, this.index));
   }
 }
 
 const topics = derived(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Topic>>() }));
 
 /** The topic that a message to or from a server gave by its name or its id. */
-export function topicAt(cluster: Cluster, nameOrId: string, server: Server): Topic {
-  const all = topics(cluster);
-  const name = cluster.topics.name(nameOrId);
-  const byName = interned(all.byCluster, clusterIdOf(cluster, server), () => new Map<string, Topic>());
-  return interned(byName, name, () => new Topic(cluster, all.count++, name, server));
+export function topicAt(model: Model, nameOrId: string, server: Server): Topic {
+  const all = topics(model);
+  const name = model.topics.name(nameOrId);
+  const byName = interned(all.byCluster, clusterIdOf(model, server), () => new Map<string, Topic>());
+  return interned(byName, name, () => new Topic(model, all.count++, name, server));
 }
 
 /** The topics that got a new id. */
-export function idChangesOf(cluster: Cluster) {
-  return [...cluster.topics.idChanges.values()].flatMap(({ topic, from, to, isRefuted }) => {
-    const [one, other] = [brokerAt(cluster, from.server), brokerAt(cluster, to.server)];
+export function idChangesOf(model: Model) {
+  return [...model.topics.idChanges.values()].flatMap(({ topic, from, to, isRefuted }) => {
+    const [one, other] = [brokerAt(model, from.server), brokerAt(model, to.server)];
     // Two clusters may have the same cluster id, such as the default of a container image. Their node ids then repeat on other hosts.
-    const mayBeTwoClusters = one === other ? from.server.host !== to.server.host : !isOneCluster(cluster, from.server, to.server);
+    const mayBeTwoClusters = one === other ? from.server.host !== to.server.host : !isOneCluster(model, from.server, to.server);
     // Behind a load balancer for several clusters, an address doesn't tell which of them responded.
-    const isAddressShared = [from, to].some(({ server }) => (cluster.bootstraps.clustersAt.get(server)?.ids.length ?? 0) > 1);
+    const isAddressShared = [from, to].some(({ server }) => (model.bootstraps.clustersAt.get(server)?.ids.length ?? 0) > 1);
     // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
     if (isRefuted || mayBeTwoClusters || isAddressShared || from.apiKey === CREATE_TOPICS) return [];
-    return { topic: topicAt(cluster, topic, to.server), from, to };
+    return { topic: topicAt(model, topic, to.server), from, to };
   });
 }
 
 /** A fact of the model, with entities in place of its topic's name and its partition's index. */
 export type InPartition<Fact> = Readonly<Omit<Fact, 'topic' | 'partition'>> & { readonly topic: Topic; readonly partition: Partition };
 
-export function inPartition<Event extends PartitionEvent>(cluster: Cluster, event: Event): InPartition<Event> {
-  const topic = topicAt(cluster, event.topic, event.origin.server);
+export function inPartition<Event extends PartitionEvent>(model: Model, event: Event): InPartition<Event> {
+  const topic = topicAt(model, event.topic, event.origin.server);
   return { ...event, topic, partition: topic.partition(event.partition) };
 }
 
 /** Like {@link inPartition}, but sets the members of the stored object, because copies would nearly double the memory of a large model. */
-export function withPartition<Stored extends Pick<StoredLog, 'nameOrId' | 'index'>>(cluster: Cluster, stored: Stored, server: Server) {
-  const topic = topicAt(cluster, stored.nameOrId, server);
+export function withPartition<Stored extends Pick<StoredLog, 'nameOrId' | 'index'>>(model: Model, stored: Stored, server: Server) {
+  const topic = topicAt(model, stored.nameOrId, server);
   return Object.assign(stored, { topic, partition: topic.partition(stored.index) });
 }
 
@@ -171,31 +171,31 @@ export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'group' | 'cli
 }
 
 /** One flow for each client, topic and role. `traffic` may be the counts of only those exchanges that match a filter. */
-export function flowsOf(cluster: Cluster, traffic = cluster.traffic): readonly Flow[] {
-  if (traffic === cluster.traffic) return allFlows(cluster);
+export function flowsOf(model: Model, traffic = model.traffic): readonly Flow[] {
+  if (traffic === model.traffic) return allFlows(model);
   // A share group may be named only in exchanges that the filter left out.
-  const groups = new Map(allFlows(cluster).map((flow) => [keyOfFlow(flow), flow.group]));
-  return resolvedFlows(cluster, traffic).map((flow) => Object.assign(flow, { group: groups.get(keyOfFlow(flow)) ?? flow.group }));
+  const groups = new Map(allFlows(model).map((flow) => [keyOfFlow(flow), flow.group]));
+  return resolvedFlows(model, traffic).map((flow) => Object.assign(flow, { group: groups.get(keyOfFlow(flow)) ?? flow.group }));
 }
 
-const allFlows = derived((cluster) => resolvedFlows(cluster, cluster.traffic));
-const flowsByTopic = derived((cluster) => indexed(allFlows(cluster), ({ topic }) => topic));
+const allFlows = derived((model) => resolvedFlows(model, model.traffic));
+const flowsByTopic = derived((model) => indexed(allFlows(model), ({ topic }) => topic));
 
 /** What each client wrote and read. */
-export const flowsByClient = derived((cluster) => indexed(allFlows(cluster), ({ origin }) => origin.client));
+export const flowsByClient = derived((model) => indexed(allFlows(model), ({ origin }) => origin.client));
 
-function resolvedFlows(cluster: Cluster, traffic: Cluster['traffic']): Flow[] {
+function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
-  const resolved = stored.map((flow) => resolvedFlow(cluster, flow));
-  const mayRepeat = hasSeveralClusters(cluster) || resolved.some(({ topic, nameOrId }) => topic.name !== nameOrId);
+  const resolved = stored.map((flow) => resolvedFlow(model, flow));
+  const mayRepeat = hasSeveralClusters(model) || resolved.some(({ topic, nameOrId }) => topic.name !== nameOrId);
   return mayRepeat ? [...merged(resolved, keyOfFlow, joinFlows).values()] : resolved;
 }
 
-function resolvedFlow(cluster: Cluster, flow: StoredFlow): Flow {
+function resolvedFlow(model: Model, flow: StoredFlow): Flow {
   const { origin, role, shareGroup, nameOrId: topic } = flow;
-  let group = shareGroup === null ? null : groupAt(cluster, shareGroup, origin.server);
-  if (role === 'consumer') group ??= groupOfReader(cluster, { origin, topic });
-  return Object.assign(flow, { topic: topicAt(cluster, topic, origin.server), group });
+  let group = shareGroup === null ? null : groupAt(model, shareGroup, origin.server);
+  if (role === 'consumer') group ??= groupOfReader(model, { origin, topic });
+  return Object.assign(flow, { topic: topicAt(model, topic, origin.server), group });
 }
 
 function keyOfFlow({ origin, role, topic }: Flow): string {
@@ -206,12 +206,12 @@ function keyOfFlow({ origin, role, topic }: Flow): string {
 export type PartitionLog = InPartition<StoredLog>;
 
 /** The partitions that had traffic. `traffic` may be the counts of only those exchanges that match a filter. */
-export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap<Partition, PartitionLog> {
-  return interned(knownLogs(cluster), traffic, () => {
+export function logsOf(model: Model, traffic = model.traffic): ReadonlyMap<Partition, PartitionLog> {
+  return interned(knownLogs(model), traffic, () => {
     const stored = [...traffic.topics()].flatMap(({ logs }) => itemsOf(logs));
-    const logs = stored.map((log): PartitionLog => withPartition(cluster, log, log.server));
+    const logs = stored.map((log): PartitionLog => withPartition(model, log, log.server));
     const isAtLeader = ({ partition: { topic, index }, server }: PartitionLog) =>
-      cluster.brokers.nodeAt(server) === topic.stateOf(index)?.leader;
+      model.brokers.nodeAt(server) === topic.stateOf(index)?.leader;
     return merged(
       logs,
       ({ partition }) => partition,
@@ -220,18 +220,18 @@ export function logsOf(cluster: Cluster, traffic = cluster.traffic): ReadonlyMap
   });
 }
 
-const knownLogs = derived(() => new Map<Cluster['traffic'], Map<Partition, PartitionLog>>());
+const knownLogs = derived(() => new Map<Model['traffic'], Map<Partition, PartitionLog>>());
 
-const likelyTopics = derived((cluster) => {
+const likelyTopics = derived((model) => {
   const likely = new Map<Topic, Topic>();
-  const unnamed = allFlows(cluster).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
+  const unnamed = allFlows(model).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
   if (unnamed.length === 0) return likely;
-  const commits = indexed(cluster.offsets.all(), ({ committer }) => committer?.client);
-  const members = indexed(cluster.groups.members(), ({ latest }) => latest.client);
+  const commits = indexed(model.offsets.all(), ({ committer }) => committer?.client);
+  const members = indexed(model.groups.members(), ({ latest }) => latest.client);
   for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ origin }) => origin.client)) {
-    const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(cluster, nameOrId, server));
+    const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(model, nameOrId, server));
     const subscribed = (members.get(client) ?? []).flatMap(
-      (member) => cluster.groups.participants.of(member)?.topics?.map((name) => topicAt(cluster, name, member.latest.server)) ?? [],
+      (member) => model.groups.participants.of(member)?.topics?.map((name) => topicAt(model, name, member.latest.server)) ?? [],
     );
     const [topic, ...others] = [...new Set(committed.length > 0 ? committed : subscribed)].filter(({ id }) => id === null);
     if (topic !== undefined && others.length + otherFlows.length === 0) likely.set(flow.topic, topic);

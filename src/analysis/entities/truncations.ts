@@ -8,9 +8,9 @@
 
 import { isAfter } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
 import { goesBack, type Leadership, type LogHistory } from '../model/leadership.ts';
 import { mayBeSameTopic, NEARBY_LEADERSHIPS } from '../model/losses.ts';
+import { derived, type Model } from '../model/model.ts';
 import { follows, isInConflict } from '../model/offset-ranges.ts';
 import { isAdvertised, isOneCluster, mayBeOneCluster } from './brokers.ts';
 import { type Partition, topicAt } from './topics.ts';
@@ -37,9 +37,9 @@ export interface TruncatedLeadership {
 
 type Evidence = Omit<Truncation, 'former'>;
 
-export const truncatedLeaderships = derived((cluster) => cluster.losses.histories.flatMap((history) => truncatedIn(cluster, history)));
+export const truncatedLeaderships = derived((model) => model.losses.histories.flatMap((history) => truncatedIn(model, history)));
 
-function truncatedIn(cluster: Cluster, { topic, partition: index, leaderships }: LogHistory): TruncatedLeadership[] {
+function truncatedIn(model: Model, { topic, partition: index, leaderships }: LogHistory): TruncatedLeadership[] {
   const all = leaderships.flatMap((leadership, at) => {
     if (leadership.isKnownFromFetches) return [];
     const nearby = leaderships
@@ -51,9 +51,9 @@ function truncatedIn(cluster: Cluster, { topic, partition: index, leaderships }:
   // For each successor, the last leadership that it truncated.
   const formers = new Map(all.flatMap(({ leadership, evidence }) => evidence.map(({ successor }) => [successor, leadership] as const)));
   return all.map(({ leadership, nearby, evidence }) => {
-    const partition = topicAt(cluster, topic, leadership.first.server).partition(index);
+    const partition = topicAt(model, topic, leadership.first.server).partition(index);
     const truncations = evidence
-      .filter((each) => isOneLog(cluster, partition, leadership, each))
+      .filter((each) => isOneLog(model, partition, leadership, each))
       .map((each) => ({ ...each, former: (each.successor && formers.get(each.successor)) ?? leadership }));
     return { partition, leadership, truncations, nearby };
   });
@@ -105,16 +105,16 @@ function overwritten({ ranges, to, epoch }: Leadership, successor: Leadership): 
 }
 
 /** Whether both servers had the same partition, and not topics of the same name in two clusters. */
-function isOneLog(cluster: Cluster, { topic, index }: Partition, { last, end }: Leadership, { proof, successor }: Evidence): boolean {
-  if (!mayBeOneCluster(cluster, last.server, proof.server)) return false;
+function isOneLog(model: Model, { topic, index }: Partition, { last, end }: Leadership, { proof, successor }: Evidence): boolean {
+  if (!mayBeOneCluster(model, last.server, proof.server)) return false;
   if (last.server === proof.server || topic.isUnnamed) return true;
   const isFollower = proof.client.nodeId !== null;
   if (isFollower && proof.client.host === last.server.host) return true;
   // Metadata doesn't advertise the listener that followers use.
-  const areAdvertised = isAdvertised(cluster, last.server) && (isAdvertised(cluster, proof.server) || isFollower);
+  const areAdvertised = isAdvertised(model, last.server) && (isAdvertised(model, proof.server) || isFollower);
   if (!areAdvertised && isAfter(last.first, proof.last)) return false;
   // The cluster of a broker is unknown if it is advertised by host name, or stopped before the first Metadata response.
-  if (isOneCluster(cluster, last.server, proof.server) || end?.errorCode || successor === null) return true;
+  if (isOneCluster(model, last.server, proof.server) || end?.errorCode || successor === null) return true;
   const state = topic.stateOf(index);
   return state !== undefined && state.leaderEpoch !== 0 && proof.client.host === last.client.host;
 }

@@ -1,6 +1,6 @@
 import { message, typed } from '../../contract/message.ts';
 import { clusterIdOf, hasSeveralClusters } from '../entities/brokers.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Finding } from './rule.ts';
 import * as say from './say.ts';
 
@@ -8,12 +8,12 @@ import * as say from './say.ts';
  * Where a capture has several clusters, returns the finding with a sentence that names its clusters, and with its `clusterId` if it has
  * only one. A finding that names clusters itself, or whose cluster the capture doesn't show, is returned as it is.
  */
-export function withCluster(cluster: Cluster, finding: Finding): Finding {
-  if (!hasSeveralClusters(cluster) || namesCluster(finding)) return finding;
+export function withCluster(model: Model, finding: Finding): Finding {
+  if (!hasSeveralClusters(model) || namesCluster(finding)) return finding;
   const { brokers = [], topics = [], groups = [], servers = [] } = finding.about;
   const ids = new Set([
     ...[...brokers, ...topics, ...groups].map(({ clusterId }) => clusterId),
-    ...[finding.server ?? [], servers].flat().map((server) => clusterIdOf(cluster, server)),
+    ...[finding.server ?? [], servers].flat().map((server) => clusterIdOf(model, server)),
   ]);
   const known = [...ids].filter((id) => id !== null);
   const [clusterId] = known;

@@ -4,7 +4,7 @@ import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../origin/instants.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../origin/timings.ts';
 import { interval } from '../inference/intervals.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Evidence } from './evidence.ts';
 import type { Linked } from './link.ts';
 import { routineOf, sentencesOf } from './render.ts';
@@ -32,12 +32,12 @@ export function isFolded(linked: Linked | Fold): boolean {
 }
 
 /** Folds the root findings, and then the symptoms of each fold. `all` is in the order of `link`, and has the cause of each symptom. */
-export function fold(cluster: Cluster, all: readonly Linked[]): Fold[] {
+export function fold(model: Model, all: readonly Linked[]): Fold[] {
   const byCause = indexed(all, ({ cause }) => cause);
   const foldsBelow = (cause: Fold | null): Fold[] => {
     const siblings = (cause?.members ?? [null]).flatMap((member) => byCause.get(member) ?? []).filter((each) => !repeatsCause(each));
     return (cause === null ? incidents(siblings) : grouped(siblings, kindOf)).flatMap((members) => {
-      const finding = withoutSentencesOf(cause, merged(cluster, members));
+      const finding = withoutSentencesOf(cause, merged(model, members));
       const folded: Fold = { rule: members[0].rule, finding, cause, symptoms: [], members };
       const symptoms = foldsBelow(folded);
       folded.symptoms.push(...symptoms.filter((each) => each.cause === folded));
@@ -123,7 +123,7 @@ function periodOf({ finding: { first, last }, symptoms }: Linked) {
   return symptoms.length > 0 ? interval(first, first, 0, EARLY_MILLIS) : interval(first, last, 0, RECOVERY_MILLIS);
 }
 
-function merged(cluster: Cluster, members: NonEmpty<Linked>): Finding {
+function merged(model: Model, members: NonEmpty<Linked>): Finding {
   const [leading, ...others] = members;
   if (others.length === 0) return leading.finding;
   const findings = members.map(({ finding }) => finding) as NonEmpty<Finding>;
@@ -136,7 +136,7 @@ function merged(cluster: Cluster, members: NonEmpty<Linked>): Finding {
     last: findings.map(({ last }) => last).reduce((one, other) => (elapsed(one, other) > 0 ? other : one)),
     proof: findings.every(({ proof }) => proof) ? earliest(findings.map(({ proof = null }) => proof)) : null,
     evidence: evidence && mergedEvidence([evidence, ...others.flatMap(({ finding }) => finding.evidence ?? [])]),
-    ...(leading.rule.sumUp?.(findings, cluster) ?? firstAndOthers(leading, findings.slice(1))),
+    ...(leading.rule.sumUp?.(findings, model) ?? firstAndOthers(leading, findings.slice(1))),
   };
 }
 

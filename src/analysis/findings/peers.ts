@@ -6,7 +6,7 @@ import { isAfter, type Span, spanOf } from '../../origin/instants.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import type { Profile } from '../model/profiles.ts';
 import type { Sentences } from './rule.ts';
 import * as say from './say.ts';
@@ -35,8 +35,8 @@ export interface Attempt {
 }
 
 /** Describes the sender of a request, with the software from its client profile. */
-export function attemptOf(cluster: Cluster, { client, server, principal }: Pick<Origin, 'client' | 'server' | 'principal'>): Attempt {
-  return { client, host: client.host, server, principal, software: onlyOne(cluster.profiles.of(client)?.software) };
+export function attemptOf(model: Model, { client, server, principal }: Pick<Origin, 'client' | 'server' | 'principal'>): Attempt {
+  return { client, host: client.host, server, principal, software: onlyOne(model.profiles.of(client)?.software) };
 }
 
 /**
@@ -139,11 +139,11 @@ function failedName(failed: NonEmpty<Attempt>, hasSameId: boolean): Message {
 
 /** The API version of the latest request of this client that the server answered without an error; null if there was none. */
 export function servedApi(
-  cluster: Cluster,
+  model: Model,
   { client, server }: Pick<Origin, 'client' | 'server'>,
   key: number,
 ): NonNullable<Attempt['api']> | null {
-  const version = cluster.profiles.of(client)?.served?.get(server)?.get(key);
+  const version = model.profiles.of(client)?.served?.get(server)?.get(key);
   return version === undefined ? null : { key, version };
 }
 
@@ -160,13 +160,13 @@ const servedProfiles = derived(({ profiles }) => {
 /**
  * Compares the failed attempts with a client whose requests of the same API succeeded at the same listener. `failing` clients are excluded.
  */
-export function comparedWithServed(cluster: Cluster, failed: NonEmpty<Attempt>, apiKey: number, failing: readonly Client[]): Sentences {
+export function comparedWithServed(model: Model, failed: NonEmpty<Attempt>, apiKey: number, failing: readonly Client[]): Sentences {
   const [{ server }] = failed;
   const excluded = new Set(failing);
   const toPeer = ({ profile: { client, principals } }: { readonly profile: Profile }) => {
     const sender = { client, server, principal: onlyOne(principals) };
-    return excluded.has(client) ? null : { ...attemptOf(cluster, sender), api: servedApi(cluster, sender, apiKey) };
+    return excluded.has(client) ? null : { ...attemptOf(model, sender), api: servedApi(model, sender, apiKey) };
   };
   const success = message`succeeded with ${say.api(apiKey)} at the same listener`;
-  return comparedWithPeer(failed, servedProfiles(cluster).get(`${server} ${apiKey}`), toPeer, () => success);
+  return comparedWithPeer(failed, servedProfiles(model).get(`${server} ${apiKey}`), toPeer, () => success);
 }

@@ -11,8 +11,8 @@ import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import { type AnyResource, namedResource } from '../entities/resources.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { NamedResource } from '../model/errors.ts';
+import type { Model } from '../model/model.ts';
 import { type Evidence, requestsLike } from './evidence.ts';
 import type { Harm } from './harm.ts';
 
@@ -44,9 +44,9 @@ export interface Rule {
   readonly isUnspecific?: boolean;
   /** Codes of problems that may explain a part of this one without being linked to it. Those that overlap it in time are listed before it. */
   readonly listedAfter?: readonly FindingCode[];
-  find(cluster: Cluster): Iterable<Finding>;
+  find(model: Model): Iterable<Finding>;
   /** The title and text for several findings that fold.ts joins, the worst first. Without it, they get those of the first. */
-  sumUp?(findings: NonEmpty<Finding>, cluster: Cluster): Pick<Finding, 'title' | 'text'>;
+  sumUp?(findings: NonEmpty<Finding>, model: Model): Pick<Finding, 'title' | 'text'>;
 }
 
 /** What a cause and its symptom have in common: an entity, or another object of the model. */
@@ -168,8 +168,8 @@ export function findingFrom(
 }
 
 /** Servers with their brokers, for a finding's `about`. */
-export function atServers(cluster: Cluster, servers: readonly Server[]): Required<Pick<About, 'brokers' | 'servers'>> {
-  return { brokers: unique(servers, (server) => brokerAt(cluster, server)), servers };
+export function atServers(model: Model, servers: readonly Server[]): Required<Pick<About, 'brokers' | 'servers'>> {
+  return { brokers: unique(servers, (server) => brokerAt(model, server)), servers };
 }
 
 /** The first packet of the latest of these requests, for use as a finding's `proof`. */

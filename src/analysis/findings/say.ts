@@ -11,7 +11,7 @@ import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 
 // The phrases that findings' titles and sentences are made of.
 
@@ -192,10 +192,10 @@ export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
  * `broker 3 (10.0.0.3:9092)`, `broker 10.0.0.3:9092`; `server 10.0.0.3:9093` if nothing proves that it is a broker. The `short` form, for
  * titles, omits the address if the node id is known.
  */
-export function listener(cluster: Cluster, at: Server, form: 'full' | 'short' = 'full'): Message {
-  const { nodeId, isController } = brokerAt(cluster, at);
+export function listener(model: Model, at: Server, form: 'full' | 'short' = 'full'): Message {
+  const { nodeId, isController } = brokerAt(model, at);
   const noun = isController ? 'controller' : 'broker';
-  if (nodeId === null) return message`${cluster.servers.states.get(at)?.lastResponse ? noun : 'server'} ${server(at)}`;
+  if (nodeId === null) return message`${model.servers.states.get(at)?.lastResponse ? noun : 'server'} ${server(at)}`;
   return message`${noun} ${node(nodeId)}${form === 'full' ? message` (${server(at)})` : ''}`;
 }
 

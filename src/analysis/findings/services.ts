@@ -1,7 +1,7 @@
 // Folds clients into services, for every list that people read. contract/service-name.ts recognises the ids; this file adds what the whole
 // capture shows: which other ids a pattern must not select, and to which service a client with a generic id belongs.
 //
-//   for (const { name, items } of byService(cluster, flows, ({ origin }) => origin.client)) …   // a row for each service
+//   for (const { name, items } of byService(model, flows, ({ origin }) => origin.client)) …   // a row for each service
 //
 // A sentence lists clients with `say.clients`, which folds them by their ids alone.
 
@@ -11,7 +11,7 @@ import { type Message, message, typed } from '../../contract/message.ts';
 import { byServiceKey, isGenericId, KnownIds, serviceId, serviceKey, serviceName } from '../../contract/service-name.ts';
 import type { Client } from '../../origin/origin.ts';
 import { flowsByClient } from '../entities/topics.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import * as say from './say.ts';
 
 /** In a capture with more clients than this, people look for services rather than for instances. */
@@ -29,74 +29,72 @@ export interface Service<Item> {
 }
 
 /** Groups items by the service of their client, in the order of their first items. */
-export function byService<Item>(cluster: Cluster, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
-  const all = indexed(items, (item) => serviceOf(cluster, clientOf(item)));
-  return Array.from(all.values(), (same) => serviceFrom(cluster, same, clientOf, workOf(cluster, clientOf(same[0]))));
+export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
+  const all = indexed(items, (item) => serviceOf(model, clientOf(item)));
+  return Array.from(all.values(), (same) => serviceFrom(model, same, clientOf, workOf(model, clientOf(same[0]))));
 }
 
 /** Like {@link byService}, for the users of one topic. There, clients with one generic id are told apart only if their groups differ. */
-export function byServiceInTopic<Item>(cluster: Cluster, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
+export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
   return byServiceKey(items, (item) => clientOf(item).id).flatMap((same) => {
-    const groups = same.map((item) => workOf(cluster, clientOf(item))).filter((work) => work?.kind === 'group');
-    return unique(groups, (group) => group?.name).length > 1
-      ? byService(cluster, same, clientOf)
-      : serviceFrom(cluster, same, clientOf, null);
+    const groups = same.map((item) => workOf(model, clientOf(item))).filter((work) => work?.kind === 'group');
+    return unique(groups, (group) => group?.name).length > 1 ? byService(model, same, clientOf) : serviceFrom(model, same, clientOf, null);
   });
 }
 
-function serviceFrom<Item>(cluster: Cluster, items: NonEmpty<Item>, clientOf: (item: Item) => Client, work: Work | null): Service<Item> {
+function serviceFrom<Item>(model: Model, items: NonEmpty<Item>, clientOf: (item: Item) => Client, work: Work | null): Service<Item> {
   const clients = unique(items, clientOf) as NonEmpty<Client>;
   return {
     items,
     clients,
     // Getters, since most lists show only a few of their services.
     get name() {
-      const name = serviceName(clients, knownIds(cluster));
+      const name = serviceName(clients, knownIds(model));
       return work === null ? name : message`${name} (${work.kind === 'group' ? 'group' : 'writes to'} ${typed(work.kind, work.name)})`;
     },
     get id() {
-      return serviceId(clients, knownIds(cluster));
+      return serviceId(clients, knownIds(model));
     },
   };
 }
 
 /** A key that is equal for the instances of one service. Clients with a generic id are told apart by their work, or else by their host. */
-export function serviceOf(cluster: Cluster, client: Client): string {
-  return interned(serviceKeys(cluster), client, () => {
+export function serviceOf(model: Model, client: Client): string {
+  return interned(serviceKeys(model), client, () => {
     const key = serviceKey(client.id);
     if (!isGenericId(client.id)) return key;
-    const work = workOf(cluster, client);
+    const work = workOf(model, client);
     return `${key}\0${work === null ? client.host : `${work.kind} ${work.name}`}`;
   });
 }
 
 /** Whether to show services instead of these `count` clients, in a list that has room for `most`. */
-export function isWorthFolding(cluster: Cluster, count: number, most: number): boolean {
-  return count > most || allClients(cluster).length > MAX_CLIENTS_WITHOUT_FOLDING;
+export function isWorthFolding(model: Model, count: number, most: number): boolean {
+  return count > most || allClients(model).length > MAX_CLIENTS_WITHOUT_FOLDING;
 }
 
 /** A service's name for a cell of a table, without quotes. It leaves out a group or topic that the row has anyway. */
 export function serviceCell(
-  cluster: Cluster,
+  model: Model,
   { clients, name }: Pick<Service<unknown>, 'clients' | 'name'>,
   ...stated: readonly (string | undefined)[]
 ): Message {
-  const work = workOf(cluster, clients[0]);
-  const words = work !== null && stated.includes(work.name) ? serviceName(clients, knownIds(cluster)) : name;
+  const work = workOf(model, clients[0]);
+  const words = work !== null && stated.includes(work.name) ? serviceName(clients, knownIds(model)) : name;
   return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));
 }
 
 /** A service's name in a statement about its reads, where the topic that it writes to would be taken for the one that it reads. */
-export function readerName(cluster: Cluster, { clients, name }: Service<unknown>): Message {
+export function readerName(model: Model, { clients, name }: Service<unknown>): Message {
   const [first] = clients;
-  if (workOf(cluster, first)?.kind !== 'topic') return name;
+  if (workOf(model, first)?.kind !== 'topic') return name;
   const hasOtherHosts = clients.some(({ host }) => host !== first.host);
-  return message`${serviceName(clients, knownIds(cluster))}${hasOtherHosts ? message`, such as ${say.host(first.host)}` : ''}`;
+  return message`${serviceName(clients, knownIds(model))}${hasOtherHosts ? message`, such as ${say.host(first.host)}` : ''}`;
 }
 
 const serviceKeys = derived(() => new Map<Client, string>());
 const allClients = derived(({ clients }) => [...clients.all()]);
-export const knownIds = derived((cluster) => new KnownIds(allClients(cluster)));
+export const knownIds = derived((model) => new KnownIds(allClients(model)));
 
 /** What tells a client with a generic id from others with that id. */
 interface Work {
@@ -108,17 +106,17 @@ interface Work {
  * The only group of the client's host, or else the topic to which the client wrote the most records. Null if there is neither, if the id
  * isn't generic, or if only one host has such an id.
  */
-function workOf(cluster: Cluster, client: Client): Work | null {
-  if (!isGenericId(client.id) || !sharedGenericKeys(cluster).has(serviceKey(client.id))) return null;
-  const [group, ...otherGroups] = groupsByHost(cluster).get(client.host) ?? [];
+function workOf(model: Model, client: Client): Work | null {
+  if (!isGenericId(client.id) || !sharedGenericKeys(model).has(serviceKey(client.id))) return null;
+  const [group, ...otherGroups] = groupsByHost(model).get(client.host) ?? [];
   if (group !== undefined && otherGroups.length === 0) return { kind: 'group', name: group };
-  const written = (flowsByClient(cluster).get(client) ?? []).filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
+  const written = (flowsByClient(model).get(client) ?? []).filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
   const [most] = written.sort((one, other) => other.records - one.records);
   return most === undefined ? null : { kind: 'topic', name: most.topic.name };
 }
 
-const sharedGenericKeys = derived((cluster) => {
-  const generic = allClients(cluster).filter(({ id }) => isGenericId(id));
+const sharedGenericKeys = derived((model) => {
+  const generic = allClients(model).filter(({ id }) => isGenericId(id));
   const shared = byServiceKey(generic, ({ id }) => id).filter((same) => same.some(({ host }) => host !== same[0].host));
   return new Set(shared.map(([{ id }]) => serviceKey(id)));
 });
@@ -126,15 +124,15 @@ const sharedGenericKeys = derived((cluster) => {
 /** The default id of a Java consumer (`ConsumerConfig.maybeOverrideClientId`). It shows the group even if its coordinator wasn't captured. */
 const JAVA_CONSUMER = /^consumer-(?!null-)(.+)-\d+$/;
 
-const groupsByHost = derived((cluster) => {
+const groupsByHost = derived((model) => {
   const groups = new Map<string, Set<string>>();
   const add = ({ host }: Client, group: string) => interned(groups, host, () => new Set()).add(group);
   const members = new Set<Client>();
-  for (const { latest, groupId } of cluster.groups.members()) {
+  for (const { latest, groupId } of model.groups.members()) {
     add(latest.client, groupId);
     members.add(latest.client);
   }
-  for (const client of allClients(cluster)) {
+  for (const client of allClients(model)) {
     const group = members.has(client) ? undefined : JAVA_CONSUMER.exec(client.id ?? '')?.[1];
     if (group !== undefined) add(client, group);
   }

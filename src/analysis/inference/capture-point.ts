@@ -12,7 +12,7 @@ import type { Group } from '../entities/groups.ts';
 import { memberships } from '../entities/memberships.ts';
 import { committedOffsetsOf } from '../entities/offsets.ts';
 import { flowsOf } from '../entities/topics.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { leaderMoves } from './brokers/leader-moves.ts';
 import { brokerOf, outages } from './brokers/outages.ts';
 import { paths } from './network/paths.ts';
@@ -23,27 +23,27 @@ import { paths } from './network/paths.ts';
 const [NOT_COORDINATOR] = errorCodesOf('NOT_COORDINATOR');
 
 /** Whether the capture was taken on the host of this server, and so would show every client of it. */
-export function isCapturedAtServer(cluster: Cluster, server: Server): boolean {
-  return server.isLoopback || hostsWithSeveralClientHosts(cluster).has(server.host);
+export function isCapturedAtServer(model: Model, server: Server): boolean {
+  return server.isLoopback || hostsWithSeveralClientHosts(model).has(server.host);
 }
 
 /** Whether the capture would show a client's requests to any broker: it was taken on the client's host, or it has all brokers. */
-export const wouldShowAllBrokers = derived((cluster) => {
-  const clientHosts = new Set(Array.from(cluster.profiles.all(), ({ client }) => client.host));
+export const wouldShowAllBrokers = derived((model) => {
+  const clientHosts = new Set(Array.from(model.profiles.all(), ({ client }) => client.host));
   if (clientHosts.size === 1 && ![...clientHosts].some(isLoopback)) return true;
   // The other brokers respond in a capture at one broker too, but only to that broker.
-  if (capturedBroker(cluster) !== null) return false;
-  const responding = new Set(Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server)));
-  return responding.size >= brokerCount(cluster);
+  if (capturedBroker(model) !== null) return false;
+  const responding = new Set(Array.from(model.servers.states.keys(), (server) => brokerAt(model, server)));
+  return responding.size >= brokerCount(model);
 });
 
 /**
  * The broker at which the capture was taken, if its cluster has others: its host is an end of every path, and several hosts connect to it.
  * Always null without TCP analysis.
  */
-export const capturedBroker = derived((cluster): Broker | null => {
-  if (brokerCount(cluster) < 2 || hasSeveralClusters(cluster) || sharedAddressesOf(cluster).length > 0) return null;
-  const all = [...paths(cluster).values()];
+export const capturedBroker = derived((model): Broker | null => {
+  if (brokerCount(model) < 2 || hasSeveralClusters(model) || sharedAddressesOf(model).length > 0) return null;
+  const all = [...paths(model).values()];
   const remote = all.filter(({ host, server }) => host !== server.host);
   const [home, incoming = []] =
     [...indexed(remote, ({ server }) => server.host)].find(([, to]) => to.some(({ host }) => host !== to[0].host)) ?? [];
@@ -52,27 +52,27 @@ export const capturedBroker = derived((cluster): Broker | null => {
   if (!all.every(({ host, server }) => isLocal(host) || isLocal(server.host))) return null;
   // On one host, the clients of several brokers may have the brokers' own address.
   const servers = isLoopback(home) ? all.filter(({ server }) => server.host === home) : incoming;
-  const brokers = unique(servers, ({ server }) => brokerAt(cluster, server));
+  const brokers = unique(servers, ({ server }) => brokerAt(model, server));
   const [only = null, other] = brokers.filter((broker) => broker.nodeId !== null && !broker.isController);
   return other === undefined ? only : null;
 });
 
 /** What the {@link capturedBroker} leads and coordinates at the end. The capture can show only such partitions and groups. */
-export const capturePoint = derived((cluster): CapturePoint | null => {
-  const broker = capturedBroker(cluster);
+export const capturePoint = derived((model): CapturePoint | null => {
+  const broker = capturedBroker(model);
   if (broker === null || broker.nodeId === null) return null;
-  const lastStop = outages(cluster).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(cluster, outage) === broker);
-  const groups = groupsSeenAt(cluster, broker);
+  const lastStop = outages(model).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage) === broker);
+  const groups = groupsSeenAt(model, broker);
   const refusals = indexed(
-    failuresOf(cluster).filter(({ code, latest }) => code === NOT_COORDINATOR && brokerAt(cluster, latest.server) === broker),
+    failuresOf(model).filter(({ code, latest }) => code === NOT_COORDINATOR && brokerAt(model, latest.server) === broker),
     ({ group }) => group,
   );
   const stoppedAt = lastStop ? [lastStop.stops[0]?.at ?? lastStop.first] : [];
   const kept = [...groups].filter(([group, seen]) =>
     [...stoppedAt, ...(refusals.get(group) ?? []).map(({ last }) => last)].every((lost) => isAfter(seen, lost)),
   );
-  const hasMovedLeaders = leaderMoves(cluster).some(({ oldLeader, newLeader }) => oldLeader === broker || newLeader === broker);
-  const { led, listed, isAll } = cluster.topics.countLedBy(broker.nodeId);
+  const hasMovedLeaders = leaderMoves(model).some(({ oldLeader, newLeader }) => oldLeader === broker || newLeader === broker);
+  const { led, listed, isAll } = model.topics.countLedBy(broker.nodeId);
   return {
     broker: broker.nodeId,
     leads: listed > 0 && lastStop?.back !== null ? led : null,
@@ -83,30 +83,30 @@ export const capturePoint = derived((cluster): CapturePoint | null => {
 });
 
 /** When a broker last showed a member or an offset of each group. */
-function groupsSeenAt(cluster: Cluster, broker: Broker): Map<Group, PacketPosition> {
+function groupsSeenAt(model: Model, broker: Broker): Map<Group, PacketPosition> {
   const groups = new Map<Group, PacketPosition>();
   const add = (group: Group, server: Server, at: PacketPosition | null) => {
     const known = groups.get(group);
-    if (at !== null && brokerAt(cluster, server) === broker && (known === undefined || isAfter(at, known))) groups.set(group, at);
+    if (at !== null && brokerAt(model, server) === broker && (known === undefined || isAfter(at, known))) groups.set(group, at);
   };
-  for (const [group, { latest }] of memberships(cluster)) add(group, latest.server, latest.first);
-  for (const [group, { members, origin, confirmed }] of descriptions(cluster)) if (members.length > 0) add(group, origin.server, confirmed);
-  for (const { group, server, committed } of committedOffsetsOf(cluster)) add(group, server, committed.seen);
+  for (const [group, { latest }] of memberships(model)) add(group, latest.server, latest.first);
+  for (const [group, { members, origin, confirmed }] of descriptions(model)) if (members.length > 0) add(group, origin.server, confirmed);
+  for (const { group, server, committed } of committedOffsetsOf(model)) add(group, server, committed.seen);
   return groups;
 }
 
 /** The {@link capturedBroker}, if the capture lacks this client's requests to the other brokers. It has all those of the broker's own host. */
-export function onlyBrokerOf(cluster: Cluster, { host }: { readonly host: string }): Broker | null {
-  const broker = capturedBroker(cluster);
+export function onlyBrokerOf(model: Model, { host }: { readonly host: string }): Broker | null {
+  const broker = capturedBroker(model);
   return broker === null || broker.servers.some((server) => server.host === host) ? null : broker;
 }
 
 /** This uses only the requests that `traffic` reads, and no TCP analysis, so that `traffic` and `summary` decide alike. */
-const hostsWithSeveralClientHosts = derived((cluster) => {
+const hostsWithSeveralClientHosts = derived((model) => {
   const origins = [
-    ...flowsOf(cluster).map(({ origin }) => origin),
-    ...[...cluster.groups.members()].flatMap(({ origin, latest }) => [origin, latest]),
-    ...committedOffsetsOf(cluster).flatMap(({ committer }) => committer ?? []),
+    ...flowsOf(model).map(({ origin }) => origin),
+    ...[...model.groups.members()].flatMap(({ origin, latest }) => [origin, latest]),
+    ...committedOffsetsOf(model).flatMap(({ committer }) => committer ?? []),
   ];
   const byHost = [...indexed(origins, ({ server }) => server.host)];
   return new Set(byHost.flatMap(([host, all]) => (all.some(({ client }) => client.host !== all[0].client.host) ? [host] : [])));

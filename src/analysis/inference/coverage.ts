@@ -6,7 +6,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import { type Connection, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
 
@@ -27,44 +27,44 @@ const TOUCH_MILLIS = 0.001;
  *   that would have happened repeatedly.
  * - For a connection: in addition, no byte is missing in either direction.
  */
-export function wouldShow(cluster: Cluster, { server, endpoint }: Place, from: PacketTime, to: PacketTime | null): boolean {
-  const span = interval(from, to ?? cluster.capture.end, -TOUCH_MILLIS, -TOUCH_MILLIS);
-  const uncaptured = uncapturedPeriods(cluster).get(server);
+export function wouldShow(model: Model, { server, endpoint }: Place, from: PacketTime, to: PacketTime | null): boolean {
+  const span = interval(from, to ?? model.capture.end, -TOUCH_MILLIS, -TOUCH_MILLIS);
+  const uncaptured = uncapturedPeriods(model).get(server);
   if (uncaptured === undefined || uncaptured.findLast(span) !== undefined) return false;
-  return endpoint === undefined || !hasHole(cluster, endpoint, server, span);
+  return endpoint === undefined || !hasHole(model, endpoint, server, span);
 }
 
 /** Whether the capture would have shown the response to a request. Its size prefix is enough, so a short snapshot length doesn't matter. */
-export function wouldShowResponse(cluster: Cluster, { server, endpoint, first }: Origin, to: PacketTime | null): boolean {
-  return !lacksPackets(cluster) || !hasHole(cluster, endpoint, server, interval(first, to));
+export function wouldShowResponse(model: Model, { server, endpoint, first }: Origin, to: PacketTime | null): boolean {
+  return !lacksPackets(model) || !hasHole(model, endpoint, server, interval(first, to));
 }
 
 /**
  * Whether the capture would show connections being closed. A Wireshark export of only the packets displayed as Kafka has no FIN or RST, so
  * every connection in it seems to stay open.
  */
-export const wouldShowClosing = derived((cluster) => tcpConnections(cluster).some(({ hasBareSegment }) => hasBareSegment));
+export const wouldShowClosing = derived((model) => tcpConnections(model).some(({ hasBareSegment }) => hasBareSegment));
 
-const pathsByServer = derived((cluster) => indexed(pathFacts(cluster), ({ server }) => server));
+const pathsByServer = derived((model) => indexed(pathFacts(model), ({ server }) => server));
 
-const oneWayPaths = derived((cluster) => {
-  const paths = pathFacts(cluster);
+const oneWayPaths = derived((model) => {
+  const paths = pathFacts(model);
   // An extract has no headers of either direction.
   if (!paths.some(({ toServer, toClient }) => toServer.isSeen || toClient.isSeen)) return new Set<string>();
   const oneWay = paths.filter(({ toServer, toClient }) => !toServer.isSeen || !toClient.isSeen);
-  return new Set(oneWay.map((path) => oriented(cluster, path)).map((path) => `${peerHost(path)} ${path.server}`));
+  return new Set(oneWay.map((path) => oriented(model, path)).map((path) => `${peerHost(path)} ${path.server}`));
 });
 
 /** Whether the capture has only one direction of an established connection. It then can't show that a side sent nothing, or closed first. */
-export function lacksOneDirection(cluster: Cluster, connection: Connection): boolean {
+export function lacksOneDirection(model: Model, connection: Connection): boolean {
   const { outcome, server } = connection;
-  return outcome !== 'refused' && outcome !== 'unanswered' && oneWayPaths(cluster).has(`${peerHost(connection)} ${server.address}`);
+  return outcome !== 'refused' && outcome !== 'unanswered' && oneWayPaths(model).has(`${peerHost(connection)} ${server.address}`);
 }
 
 /** What is left of the exchanges if the whole capture lacks one direction; otherwise null. */
-export function onlyCapturedSide(cluster: Cluster): 'requests' | 'responses' | null {
-  const { requests = 0, responses = 0 } = cluster.capture.record?.frames ?? {};
-  if (requests > 0 === responses > 0 || !tcpConnections(cluster).some((each) => lacksOneDirection(cluster, each))) return null;
+export function onlyCapturedSide(model: Model): 'requests' | 'responses' | null {
+  const { requests = 0, responses = 0 } = model.capture.record?.frames ?? {};
+  if (requests > 0 === responses > 0 || !tcpConnections(model).some((each) => lacksOneDirection(model, each))) return null;
   return requests > 0 ? 'requests' : 'responses';
 }
 
@@ -75,18 +75,18 @@ export const NO_TCP_EVIDENCE = message`the capture lacks the TCP evidence to tel
  * Whether the TCP headers of a server's traffic are missing, as in an extract. Without ACKs, retransmissions and TTLs, we can't tell
  * whether the broker or the network caused a wait, or who sent a reset.
  */
-export function lacksTcpEvidence(cluster: Cluster, server: Server): boolean {
-  const paths = pathsByServer(cluster).get(server.address);
+export function lacksTcpEvidence(model: Model, server: Server): boolean {
+  const paths = pathsByServer(model).get(server.address);
   return paths?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen) === true;
 }
 
 /** When the capture of this server ended. That is before the overall end if the captures of other hosts continue. */
-export function capturedUntil(cluster: Cluster, server: Server): Instant | null {
-  return capturedSpans(cluster).get(server)?.last ?? cluster.capture.end;
+export function capturedUntil(model: Model, server: Server): Instant | null {
+  return capturedSpans(model).get(server)?.last ?? model.capture.end;
 }
 
 /** The start or end of a capture, if another capture was running at that time. */
-export function ifWithinAnother({ connections }: Cluster, at: PacketPosition): PacketPosition | null {
+export function ifWithinAnother({ connections }: Model, at: PacketPosition): PacketPosition | null {
   return connections.captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
 }
 
@@ -94,13 +94,13 @@ export function ifWithinAnother({ connections }: Cluster, at: PacketPosition): P
  * Whether the capture lost any packets. A gap is only revealed by a later packet, so in such a capture the last packets of a connection may
  * be missing unnoticed.
  */
-export const lacksPackets = derived((cluster) =>
-  unreadData(cluster).some(
+export const lacksPackets = derived((model) =>
+  unreadData(model).some(
     ({ reason, diagnostic }) => reason === 'not-captured' && (diagnostic === 'tcp-gap' || diagnostic === 'packets-dropped'),
   ),
 );
 
-function hasHole({ connections }: Cluster, endpoint: string, server: Server, [from, to]: Interval): boolean {
+function hasHole({ connections }: Model, endpoint: string, server: Server, [from, to]: Interval): boolean {
   return connections.holes
     .of(endpoint, server)
     .map((hole) => interval(hole.from, hole.to))
@@ -108,8 +108,8 @@ function hasHole({ connections }: Cluster, endpoint: string, server: Server, [fr
 }
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
-export const uncapturedPeriods = derived((cluster) => {
-  const { connections, servers } = cluster;
+export const uncapturedPeriods = derived((model) => {
+  const { connections, servers } = model;
   const connectionsWithHoles = indexed(connections.holes.connections(), ({ server }) => server);
   const late = indexed(connections.late.values(), ({ origin }) => origin.server);
   const uncaptured = new Map<Server, Intervals<Interval>>();
@@ -122,12 +122,12 @@ export const uncapturedPeriods = derived((cluster) => {
     // If a server's silence contains a TCP gap, the capture missed that period (a rotated file may be missing, for example). The exception
     // is a late response that spans the silence, which proves that the server really was silent.
     const pauses = silences.flatMap(({ from, to }) => {
-      const [start, end] = interval(from ?? cluster.capture.start, to ?? cluster.capture.end);
+      const [start, end] = interval(from ?? model.capture.start, to ?? model.capture.end);
       const middle = middleOf([start, end]);
       const isMissed = (end - start) * 1000 >= SILENCE_MILLIS && holes.findLast(middle) && !waits.findLast(middle);
       return isMissed ? [interval(from, to)] : [];
     });
-    const { first, last } = capturedSpans(cluster).get(server) ?? {};
+    const { first, last } = capturedSpans(model).get(server) ?? {};
     const edges = [...(first ? [interval(null, first, 0, -SILENCE_MILLIS)] : []), ...(last ? [interval(last, null, -SILENCE_MILLIS)] : [])];
     uncaptured.set(server, new Intervals([...pauses, ...edges], (each) => each));
   }
@@ -138,13 +138,13 @@ export const uncapturedPeriods = derived((cluster) => {
  * For each server, the start and end of its capture. Each is null unless another capture was running at that time. That happens only with
  * captures from several hosts, since rotated files don't overlap.
  */
-const capturedSpans = derived((cluster) => {
-  const { captureSpans } = cluster.connections;
+const capturedSpans = derived((model) => {
+  const { captureSpans } = model.connections;
   const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
-  for (const [server, connections] of indexed(tcpConnections(cluster), (each) => each.server)) {
+  for (const [server, connections] of indexed(tcpConnections(model), (each) => each.server)) {
     const seen = spanOf(connections);
     const { first, last } = spanOf([seen, captureSpans[seen.first.capture] ?? seen, captureSpans[seen.last.capture] ?? seen]);
-    spans.set(server, { first: ifWithinAnother(cluster, first), last: ifWithinAnother(cluster, last) });
+    spans.set(server, { first: ifWithinAnother(model, first), last: ifWithinAnother(model, last) });
   }
   return spans;
 });

@@ -7,7 +7,7 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Server } from '../../origin/server.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { connectionOf, tcpConnections } from '../entities/connections.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { capturedUntil, ifWithinAnother, uncapturedPeriods, wouldShowClosing } from './coverage.ts';
@@ -17,25 +17,25 @@ import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
  * Until when a request is known to have had no response. Only its own capture counts, since a simultaneous one may have another clock. If
  * the capture was interrupted after the connection's last packet, the response and the end of the connection may both be missing.
  */
-export function pendingUntil(cluster: Cluster, origin: Origin): Instant | null {
+export function pendingUntil(model: Model, origin: Origin): Instant | null {
   const { server, first } = origin;
-  const lastSeen = connectionOf(cluster, origin)?.last ?? first;
-  const likely = nextAfter(likelyInterruptions(cluster), lastSeen).filter((pause) => respondsAfter(cluster, server, pause));
-  const ownEnd = cluster.connections.captureSpans[first.capture]?.last;
+  const lastSeen = connectionOf(model, origin)?.last ?? first;
+  const likely = nextAfter(likelyInterruptions(model), lastSeen).filter((pause) => respondsAfter(model, server, pause));
+  const ownEnd = model.connections.captureSpans[first.capture]?.last;
   return (
-    earliestStart([...nextInterruptions(cluster, server, lastSeen), ...likely]) ??
-    (ownEnd && ifWithinAnother(cluster, ownEnd)) ??
-    capturedUntil(cluster, server)
+    earliestStart([...nextInterruptions(model, server, lastSeen), ...likely]) ??
+    (ownEnd && ifWithinAnother(model, ownEnd)) ??
+    capturedUntil(model, server)
   );
 }
 
 /** When the capture of a server was next interrupted and later resumed, as by a missing rotated file; null if no TCP gap shows that. */
-export function interruptionAfter(cluster: Cluster, server: Server, time: PacketTime): Instant | null {
-  return earliestStart(nextInterruptions(cluster, server, time));
+export function interruptionAfter(model: Model, server: Server, time: PacketTime): Instant | null {
+  return earliestStart(nextInterruptions(model, server, time));
 }
 
-function nextInterruptions(cluster: Cluster, server: Server, time: PacketTime): Interval[] {
-  const { byServer, shared } = interruptions(cluster);
+function nextInterruptions(model: Model, server: Server, time: PacketTime): Interval[] {
+  const { byServer, shared } = interruptions(model);
   return [...nextAfter(byServer.get(server) ?? [], time), ...nextAfter(shared, time)];
 }
 
@@ -51,43 +51,43 @@ function earliestStart(periods: readonly Interval[]): Instant | null {
 }
 
 /** In order of time. If a server's traffic was missed while nothing at all was captured, the capture of every server was interrupted. */
-const interruptions = derived((cluster) => {
+const interruptions = derived((model) => {
   const byServer = new Map(
-    Array.from(uncapturedPeriods(cluster), ([server, periods]) => [
+    Array.from(uncapturedPeriods(model), ([server, periods]) => [
       server,
       periods.overlapping(interval(null, null)).filter((period) => period.every(Number.isFinite)),
     ]),
   );
   const missed = new Intervals([...byServer.values()].flat(), (each) => each);
-  return { byServer, shared: cluster.connections.watched.pauses().filter((pause) => missed.findLast(middleOf(pause))) };
+  return { byServer, shared: model.connections.watched.pauses().filter((pause) => missed.findLast(middleOf(pause))) };
 });
 
 /** The pauses of the whole capture in which connections were probably opened or closed. No gap shows these if no connection outlasts them. */
-const likelyInterruptions = derived((cluster) => {
-  const pauses = cluster.connections.watched.pauses();
-  if (pauses.length === 0 || !wouldShowClosing(cluster)) return [];
-  const revealed = new Set([...pausesHidingHandshakes(cluster), ...pausesHidingCloses(cluster)]);
+const likelyInterruptions = derived((model) => {
+  const pauses = model.connections.watched.pauses();
+  if (pauses.length === 0 || !wouldShowClosing(model)) return [];
+  const revealed = new Set([...pausesHidingHandshakes(model), ...pausesHidingCloses(model)]);
   return pauses.filter((pause) => revealed.has(pause));
 });
 
 /** Several connections appear without a handshake right after the pause. A single one may have been idle since before the capture. */
-function pausesHidingHandshakes(cluster: Cluster): Interval[] {
-  const appearances = tcpConnections(cluster)
+function pausesHidingHandshakes(model: Model): Interval[] {
+  const appearances = tcpConnections(model)
     .flatMap(({ attempts, first }) => (attempts === 0 ? interval(first, null)[0] : []))
     .sort((one, other) => one - other);
   const countBefore = (seconds: number) => countWhile(appearances, (each) => each < seconds);
-  return cluster.connections.watched.pauses().filter(([, to]) => countBefore(to + SILENCE_MILLIS / 1000) - countBefore(to) > 1);
+  return model.connections.watched.pauses().filter(([, to]) => countBefore(to + SILENCE_MILLIS / 1000) - countBefore(to) > 1);
 }
 
 /** Connections with requests in flight vanish at the pause, at several brokers that respond afterwards. A single broker may be at fault. */
-function pausesHidingCloses(cluster: Cluster): Interval[] {
-  const { unanswered, watched } = cluster.connections;
+function pausesHidingCloses(model: Model): Interval[] {
+  const { unanswered, watched } = model.connections;
   const inFlight = unanswered.all().filter(({ origin }) => origin.responseState === 'in-flight');
-  const vanished = unique(inFlight, ({ origin }) => connectionOf(cluster, origin)).flatMap((connection) => {
+  const vanished = unique(inFlight, ({ origin }) => connectionOf(model, origin)).flatMap((connection) => {
     if (connection === undefined) return [];
     const { last, server, broker } = connection;
     return nextAfter(watched.pauses(), last)
-      .filter((pause) => elapsed(last, instantAt(pause[0])) < SILENCE_MILLIS && respondsAfter(cluster, server, pause))
+      .filter((pause) => elapsed(last, instantAt(pause[0])) < SILENCE_MILLIS && respondsAfter(model, server, pause))
       .map((pause) => ({ pause, broker }));
   });
   return [...indexed(vanished, ({ pause }) => pause)].flatMap(([pause, all]) =>
@@ -96,6 +96,6 @@ function pausesHidingCloses(cluster: Cluster): Interval[] {
 }
 
 /** A server that never responds again may be frozen, which also silences its clients. */
-function respondsAfter({ servers }: Cluster, server: Server, [, to]: Interval): boolean {
+function respondsAfter({ servers }: Model, server: Server, [, to]: Interval): boolean {
   return interval(servers.of(server).lastResponse, null)[0] >= to;
 }

@@ -1,6 +1,6 @@
 import { Limits } from './bounded.ts';
-import type { Cluster } from './cluster.ts';
 import { Errors } from './errors.ts';
+import type { Model } from './model.ts';
 import { Offsets } from './offsets.ts';
 import { Requests } from './requests.ts';
 import { Shares } from './shares.ts';
@@ -10,13 +10,13 @@ import { Traffic } from './traffic.ts';
  * The stores that hold sums or latest values, from which no exchange can be taken out afterwards. The model has them for all exchanges. A
  * filter needs its own, in which the matching exchanges are counted a second time.
  */
-export type CountingStores = Pick<Cluster, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;
+export type CountingStores = Pick<Model, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;
 
 /** Counts for a filter. They use the model's brokers and topics, and have their own limits. */
-export function emptyCounts(cluster: Cluster): CountingStores {
-  const { brokers, topics } = cluster;
+export function emptyCounts(model: Model): CountingStores {
+  const { brokers, topics } = model;
   const limits = new Limits();
-  limits.priorityOf = (entry) => cluster.limits.priorityOf(entry);
+  limits.priorityOf = (entry) => model.limits.priorityOf(entry);
   const traffic = new Traffic(limits, topics);
   const offsets = new Offsets(limits, brokers, traffic.resolution);
   const shares = new Shares(limits, brokers);

@@ -30,14 +30,14 @@ interface Step<Target, Entry> extends Period<Target, Entry> {
 /** The changes of the ACLs and quotas that match the filter, in order of time. */
 export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const { scope } = options;
-  const { cluster } = scope;
-  const { operations } = cluster;
+  const { model } = scope;
+  const { operations } = model;
   const facts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const byCluster = indexed(facts, ({ origin }) => clusterIdOf(cluster, origin.server));
+  const byCluster = indexed(facts, ({ origin }) => clusterIdOf(model, origin.server));
   const rows = [...byCluster].flatMap(([clusterId, [{ origin }]]) => {
-    const { acls, quotas } = accessControlAt(cluster, origin.server);
+    const { acls, quotas } = accessControlAt(model, origin.server);
     const isChosen = (step: Period<unknown, unknown>) =>
-      clusterIdOf(cluster, step.origin.server) === clusterId && scope.hasRequest(step.origin);
+      clusterIdOf(model, step.origin.server) === clusterId && scope.hasRequest(step.origin);
     const aclSteps = stepsOf(acls, (acl) => hasAcl(scope, acl)).filter(isChosen);
     const quotaSteps = stepsOf(quotas, ({ key }) => !scope.filter?.topics && scope.hasKey(key)).filter(isChosen);
     return [
@@ -104,7 +104,7 @@ function quotaValue(quota: Quota | null | undefined): QuotaValue {
 function changeMembers(step: Step<unknown, unknown>, isSame: boolean, { packets, scope }: ConfigOptions): AccessChangeMembers {
   const { origin, isChange, previous, before } = step;
   const { client, endpoint, principal, apiKey, server, first, last } = origin;
-  const clusterId = clusterIdOf(scope.cluster, server);
+  const clusterId = clusterIdOf(scope.model, server);
   return {
     ...(clusterId === null ? {} : { clusterId }),
     notBefore: isoTime(!isChange && previous ? previous.last : first),

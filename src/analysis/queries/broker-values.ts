@@ -21,7 +21,7 @@ import type { BrokerIdentity } from '../../origin/topology.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
 
@@ -57,7 +57,7 @@ type Start = readonly [chosen: Run, run: CausedRun, before: Run | undefined];
  * 50,000 topics have 1.6 million of them.
  */
 export function* brokerRows(
-  { configs }: Cluster,
+  { configs }: Model,
   options: TimelineOptions,
 ): Generator<{ readonly at: PacketPosition; readonly rows: Iterable<ValueRow | ChangeRow> }> {
   const { history } = configs;

@@ -33,19 +33,19 @@ export class BrokerQuery {
   readonly #withReplicas: ReadonlySet<string | null | undefined>;
 
   constructor(scope: Scope, nodes: NodeDetails, leaders: LeaderQuery) {
-    const { cluster, filteredCounts } = scope;
+    const { model, filteredCounts } = scope;
     const logs = [...filteredCounts.volumes.traffic.topics()].flatMap((topic) => itemsOf(topic.logs));
-    this.listeners = indexed(nodes.listeners.values(), ({ nodeId, server }) => brokerWithId(cluster, nodeId, server));
-    this.disks = indexed(nodes.disks.values(), ({ origin }) => brokerAt(cluster, origin.server));
+    this.listeners = indexed(nodes.listeners.values(), ({ nodeId, server }) => brokerWithId(model, nodeId, server));
+    this.disks = indexed(nodes.disks.values(), ({ origin }) => brokerAt(model, origin.server));
     this.logs = indexed(
-      logs.map((log) => withPartition(cluster, log, log.server)),
-      ({ server }) => brokerAt(cluster, server),
+      logs.map((log) => withPartition(model, log, log.server)),
+      ({ server }) => brokerAt(model, server),
     );
     const byBroker = () => new Map<Broker | null, Partition[]>();
     const [led, preferred, held] = [byBroker(), byBroker(), byBroker()];
     for (const partition of leaders.partitions()) {
       const state = leaders.stateOf(partition);
-      const replicas = state?.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) ?? [];
+      const replicas = state?.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) ?? [];
       interned(led, leaders.leadingBroker(partition), () => []).push(partition);
       interned(preferred, replicas[0] ?? null, () => []).push(partition);
       for (const broker of replicas) interned(held, broker, () => []).push(partition);
@@ -56,11 +56,11 @@ export class BrokerQuery {
     this.members = [...new Set([...this.listeners.keys(), ...held.keys()])]
       .filter((broker) => broker !== null)
       .sort((one, other) => Number(one.nodeId) - Number(other.nodeId));
-    const connections = tcpConnections(cluster).filter(
+    const connections = tcpConnections(model).filter(
       ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
     );
     this.#captured = new Set(connections.map(({ broker }) => broker));
-    const byCluster = indexed(nodes.listeners.values(), ({ server }) => clusterIdOf(cluster, server));
+    const byCluster = indexed(nodes.listeners.values(), ({ server }) => clusterIdOf(model, server));
     this.#listings = new Map(Array.from(byCluster, ([clusterId, all]) => [clusterId, lastListed(all)]));
     this.#withLeaders = new Set(Array.from(this.led.keys(), (broker) => broker?.clusterId));
     this.#withReplicas = new Set(Array.from(this.preferred.keys(), (broker) => broker?.clusterId));

@@ -45,7 +45,7 @@ export function causeMembers(
   isSecret: boolean,
   { packets, showSecrets, scope }: ConfigOptions,
 ): Pick<ChangeRow, 'by' | 'inherited'> {
-  const { secrecy } = scope.cluster.configs.history;
+  const { secrecy } = scope.model.configs.history;
   // `Object.assign` is used because objects built by spreading are larger and slower to create.
   const membersOf = ({ write, edit }: Cause): CauseMembers =>
     Object.assign(

@@ -9,7 +9,7 @@ import { overriddenSentence } from '../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../findings/wording/config-values.ts';
 import { overridesOf } from '../inference/configs/overrides.ts';
 import { subscriptionCaveat } from '../inference/configs/unused-values.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import type { TimelineOptions } from './broker-values.ts';
 import { resourceMembers } from './config-members.ts';
@@ -21,12 +21,12 @@ export interface NotedValue extends LastValue {
 }
 
 /** The values of a resource, each with its caveat. */
-export function withCaveats(cluster: Cluster, { resource, server }: Configured, values: readonly LastValue[]): NotedValue[] {
+export function withCaveats(model: Model, { resource, server }: Configured, values: readonly LastValue[]): NotedValue[] {
   const byKey = new Map(values.map((last) => [last.key, last]));
-  const ofAll = subscriptionCaveat(cluster, resource, server);
+  const ofAll = subscriptionCaveat(model, resource, server);
   // A topic's response doesn't list the roles of the node that sent it.
   const rolesOf = (broker: string | null) =>
-    (broker !== null && cluster.configs.valueAt({ type: BROKER, name: broker }, ROLES, undefined, server)) || undefined;
+    (broker !== null && model.configs.valueAt({ type: BROKER, name: broker }, ROLES, undefined, server)) || undefined;
   return values.map((last) => {
     const otherEntry = (key: string) => byKey.get(key) ?? (key === ROLES ? rolesOf(last.broker) : undefined);
     return { ...last, caveat: ofAll ?? caveatOf(resource, last, otherEntry) };
@@ -36,10 +36,10 @@ export function withCaveats(cluster: Cluster, { resource, server }: Configured, 
 /** The notes on the configs that the tables of `timeline` show. */
 export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteRow> {
   const { scope, onlyChanges } = options;
-  const { cluster } = scope;
-  const { servers } = cluster.configs.history;
+  const { model } = scope;
+  const { servers } = model.configs.history;
   const changesByResource = indexed(chosenChanges(scope), ({ resource }) => `${resource.type} ${resource.name}`);
-  for (const configured of configuredResources(cluster)) {
+  for (const configured of configuredResources(model)) {
     const { resource, server } = configured;
     const ofAnyCluster = changesByResource.get(`${resource.type} ${resource.name}`) ?? [];
     const changes = ofAnyCluster.filter((change) => servers.clusterOf(change.server) === servers.clusterOf(server));
@@ -47,10 +47,10 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
     const lastChanges = new Map(changes.map((change) => [change.key, change]));
     const row = (key: string, kind: ConfigNoteRow['kind'], text: Message): ConfigNoteRow =>
       withMessages(
-        { type: 'config-note', ...resourceMembers(resource), key, clusterId: clusterIdOf(cluster, server), kind, text: messageText(text) },
+        { type: 'config-note', ...resourceMembers(resource), key, clusterId: clusterIdOf(model, server), kind, text: messageText(text) },
         { text },
       );
-    for (const last of withCaveats(cluster, configured, lastValuesOf(configured, options))) {
+    for (const last of withCaveats(model, configured, lastValuesOf(configured, options))) {
       const { key, caveat } = last;
       const change = lastChanges.get(key);
       if (change === undefined && (onlyChanges || !scope.hasKey(key))) continue;
@@ -63,6 +63,6 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
       else if (!last.isDescribed) yield row(key, 'replaced', message`after a change that was not read back, it is ${value()}`);
     }
     for (const [key, change] of lastChanges)
-      for (const overrides of overridesOf(change, cluster)) yield row(key, 'overridden', overriddenSentence(overrides));
+      for (const overrides of overridesOf(change, model)) yield row(key, 'overridden', overriddenSentence(overrides));
   }
 }

@@ -7,12 +7,12 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { redundantWrites } from '../inference/configs/redundant-writes.ts';
-import { type Cluster, derived } from '../model/cluster.ts';
+import { derived, type Model } from '../model/model.ts';
 import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */
-export function* alterationRows(cluster: Cluster, options: ConfigOptions): Generator<AlterationRow> {
-  for (const write of chosenWrites(cluster, options).filter((each) => !isCreation(each))) {
+export function* alterationRows(model: Model, options: ConfigOptions): Generator<AlterationRow> {
+  for (const write of chosenWrites(model, options).filter((each) => !isCreation(each))) {
     yield {
       type: 'alteration',
       time: isoTime(write.first),
@@ -24,14 +24,14 @@ export function* alterationRows(cluster: Cluster, options: ConfigOptions): Gener
       changes: changesOf(write, options),
       ...outcomeMembers(write),
       forwardedIn: write.forwardedIn && options.packets.ref(write.forwardedIn),
-      ...(redundantWrites(cluster).has(write) ? { changedNothing: true } : {}),
+      ...(redundantWrites(model).has(write) ? { changedNothing: true } : {}),
     };
   }
 }
 
 /** One row for each topic of each CreateTopics request. */
-export function* createdRows(cluster: Cluster, options: ConfigOptions): Generator<CreatedRow> {
-  for (const write of chosenWrites(cluster, options).filter(isCreation)) {
+export function* createdRows(model: Model, options: ConfigOptions): Generator<CreatedRow> {
+  for (const write of chosenWrites(model, options).filter(isCreation)) {
     yield {
       type: 'created',
       time: isoTime(write.first),
@@ -43,7 +43,7 @@ export function* createdRows(cluster: Cluster, options: ConfigOptions): Generato
       forwardedIn: write.forwardedIn && options.packets.ref(write.forwardedIn),
       partitions: write.layout?.partitions ?? null,
       replicationFactor: write.layout?.replicas ?? null,
-      ...deletionMembers(write, cluster, options),
+      ...deletionMembers(write, model, options),
     };
   }
 }
@@ -53,27 +53,23 @@ const deletions = derived(({ operations, topics }) =>
 );
 
 /** The `deleted` member, if the topic that `write` created was deleted again before the end of the selected time window. */
-export function deletionMembers(
-  write: ConfigWrite | null,
-  cluster: Cluster,
-  { packets, scope }: ConfigOptions,
-): Pick<CreatedRow, 'deleted'> {
+export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
-  const all = deletions(cluster).get(write.resource.name) ?? [];
+  const all = deletions(model).get(write.resource.name) ?? [];
   const start = countUntil(all, write.first, ({ origin }) => origin.first);
-  const next = all.slice(start, start + LOOK_BACK).find(({ origin }) => cluster.brokers.mayBeOneCluster(origin.server, write.server));
+  const next = all.slice(start, start + LOOK_BACK).find(({ origin }) => model.brokers.mayBeOneCluster(origin.server, write.server));
   if (next === undefined || !scope.overlaps(next.origin.first, null)) return {};
   const { first, client, endpoint, principal } = next.origin;
   return { deleted: { time: isoTime(first), ...packets.ref(first), clientId: client.id, client: endpoint, principal } };
 }
 
-function chosenWrites({ configs }: Cluster, { scope }: ConfigOptions): ConfigWrite[] {
+function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
   const hasKey = ({ first }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.hasExchange(first);
   return configs.writes().filter((write) => scope.hasRequest(write) && scope.hasResource(write.resource) && hasKey(write));
 }
 
 function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: ConfigOptions): AlterationRow['changes'] {
-  const { secrecy } = scope.cluster.configs.history;
+  const { secrecy } = scope.model.configs.history;
   return edits.map(({ key, op, value }) => ({ key, op, ...redactable(value, !showSecrets && secrecy.isSecret(resource.type, key)) }));
 }
 

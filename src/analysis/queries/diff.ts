@@ -16,7 +16,7 @@ import type { Resource } from '../../protocol/decode/resources.ts';
 import { hasChanged, isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { serverAt } from '../entities/servers.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
@@ -25,7 +25,7 @@ import type { DiffSide } from './diff-side.ts';
 /** One side of a comparison, with the model that was built from its captures. */
 export interface Side {
   readonly side: DiffSide;
-  readonly cluster: Cluster;
+  readonly model: Model;
   readonly scope: Scope;
 }
 
@@ -61,7 +61,7 @@ interface Snapshot {
 
 /** The resources that a side described. */
 export function resourcesOf(side: Side): ConfigResource[] {
-  return [...side.cluster.configs.resources()].filter(
+  return [...side.model.configs.resources()].filter(
     (resource) => side.scope.hasResource(resource) && descriptionsOf(side, resource).length > 0,
   );
 }
@@ -77,7 +77,7 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
   };
   const rightName = right.side.kind === 'broker' ? right.side.broker : right.side.kind === 'topic' ? right.side.topic : null;
   for (const resource of lefts) {
-    const other = right.cluster.configs.get(resource.type, rightName ?? resource.name);
+    const other = right.model.configs.get(resource.type, rightName ?? resource.name);
     if (other === undefined || !rights.has(other)) continue;
     shared++;
     const names = rightName === null ? {} : { [resource.type === TOPIC ? 'topics' : 'brokers']: [resource.name, other.name] };
@@ -123,15 +123,15 @@ function includes({ side, scope }: Side, { type, name }: Resource, server: Serve
   if (side.kind === 'broker') return type === BROKER && name === side.broker;
   if (side.kind !== 'topic') return side.kind === 'capture' || server.address === side.server;
   if (type !== TOPIC || name !== side.topic) return false;
-  const { servers } = scope.cluster.configs.history;
+  const { servers } = scope.model.configs.history;
   if (side.cluster === null || side.cluster === servers.clusterIdOf(server)) return true;
-  const named = serverAt(scope.cluster, side.cluster);
+  const named = serverAt(scope.model, side.cluster);
   return servers.isOneCluster(named, server) && servers.clusterOf(named) === servers.clusterOf(server);
 }
 
 /** The unambiguous names (`topic:NAME@CLUSTER`) of a side's topic, one for each cluster that has a topic of this name. */
 export function qualifiedTopicNames(side: Side): string[] {
-  const { configs } = side.cluster;
+  const { configs } = side.model;
   const resource = side.side.kind === 'topic' ? configs.get(TOPIC, side.side.topic) : undefined;
   if (resource === undefined) return [];
   return unique(descriptionsOf(side, resource), ({ server }) => `topic:${resource.name}@${configs.history.servers.clusterOf(server)}`);
@@ -160,34 +160,34 @@ function alteredIn(side: Side): Config[] {
       (isComplete || configs.get(key) !== undefined || absentKeys.includes(key)) &&
       includes(side, resource, server, last) &&
       side.scope.overlaps(last);
-    return !side.cluster.configs.get(resource.type, resource.name)?.descriptions.some(shows);
+    return !side.model.configs.get(resource.type, resource.name)?.descriptions.some(shows);
   });
 }
 
 /** The configs of one broker or topic that inherit a value which has changed since they were described. */
 function inheritedIn(side: Side): Config[] {
   if (side.side.kind !== 'broker' && side.side.kind !== 'topic') return [];
-  const { cluster, scope } = side;
+  const { model, scope } = side;
   return resourcesOf(side).flatMap((whole) => {
     const descriptions = descriptionsOf(side, whole);
     const { server } = descriptions.at(-1) as ResourceDescription;
-    const resource = cluster.configs.get(whole.type, whole.name, server) ?? whole;
+    const resource = model.configs.get(whole.type, whole.name, server) ?? whole;
     const { configs } = snapshotOf(side, resource, descriptions);
     const isReplaced = (last: LastConfig) => {
       const entry = configs.get(last.key)?.inEffect;
       return entry !== undefined && last.isSet === false && (last.isOutdated || (last.broker === null && hasChanged(entry, last)));
     };
-    const values = cluster.configs.history.lastConfigs({ resource, server }, (at) => scope.overlaps(at, null));
+    const values = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlaps(at, null));
     return values.filter((last) => scope.hasKey(last.key) && isReplaced(last)).map(({ key }) => ({ resource, key }));
   });
 }
 
-function clustersOf({ cluster }: Side, descriptions: readonly ResourceDescription[]): number {
-  return new Set(descriptions.map(({ server }) => cluster.configs.history.servers.clusterOf(server))).size;
+function clustersOf({ model }: Side, descriptions: readonly ResourceDescription[]): number {
+  return new Set(descriptions.map(({ server }) => model.configs.history.servers.clusterOf(server))).size;
 }
 
 function byBroker(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Map<string, Snapshot> {
-  const idOf = ({ server }: ResourceDescription) => side.cluster.configs.history.servers.of(server).id;
+  const idOf = ({ server }: ResourceDescription) => side.model.configs.history.servers.of(server).id;
   return new Map(grouped(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(side, resource, group)]));
 }
 
@@ -207,9 +207,9 @@ function snapshotOf(side: Side, resource: Resource, descriptions: readonly Resou
 }
 
 /** An entry of a CreateTopics response gets the default of the brokers in place of the controller's, where that is known. */
-function onBrokers({ cluster }: Side, resource: Resource, { isOfController, server, last }: ResourceDescription, entry: ConfigEntry) {
+function onBrokers({ model }: Side, resource: Resource, { isOfController, server, last }: ResourceDescription, entry: ConfigEntry) {
   if (!isOfController || entry.source === ownSource(resource)) return entry;
-  const actual = cluster.configs.history.levelsAt(server).defaultOfBrokers(resource, entry.key, server, justAfter(last));
+  const actual = model.configs.history.levelsAt(server).defaultOfBrokers(resource, entry.key, server, justAfter(last));
   return actual === null ? entry : { ...entry, value: actual.value, source: actual.source };
 }
 

@@ -12,7 +12,7 @@ import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
 import { knownIds } from '../findings/services.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
-import { derived } from '../model/cluster.ts';
+import { derived } from '../model/model.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -26,21 +26,21 @@ export interface Found {
 }
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
-export const linkedFindings = derived((cluster) => {
-  const completed = (finding: Finding) => withCluster(cluster, withConfigValues(cluster, finding));
-  return link(rules.flatMap((rule) => Array.from(rule.find(cluster), (finding) => ({ rule, finding: completed(finding) }))));
+export const linkedFindings = derived((model) => {
+  const completed = (finding: Finding) => withCluster(model, withConfigValues(model, finding));
+  return link(rules.flatMap((rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: completed(finding) }))));
 });
 
 /** How many problems the filter leaves out. */
 export function hiddenProblems(scope: Scope): number {
-  const all = linkedFindings(scope.cluster);
+  const all = linkedFindings(scope.model);
   const chosen = chosenFindings(all, scope);
   return all.filter((each) => each.cause === null && each.finding.harm && !chosen.has(each)).length;
 }
 
 /** The findings that match the filter, in the order of {@link linkedFindings}. */
 export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
-  const all = linkedFindings(scope.cluster);
+  const all = linkedFindings(scope.model);
   const ids = new Map(all.map((linked, index) => [linked, `f${index + 1}`]));
   const chosen = chosenFindings(all, scope);
   return all.filter((linked) => chosen.has(linked)).map((linked) => foundOf(linked, (each) => ids.get(each) as string, scope, packets));
@@ -49,7 +49,7 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
 /** Findings as people read them: those of one kind are folded into one, which has the id of the first, and security risks come last. */
 export function foldedFindings(all: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
   const originals = new Map(all.map((found) => [found.linked, found]));
-  const folds = fold(scope.cluster, [...originals.keys()]);
+  const folds = fold(scope.model, [...originals.keys()]);
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
   const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
   const isChanged = (each: Linked) => isFolded(each) || each.cause !== null;
@@ -61,7 +61,7 @@ export function foldedFindings(all: readonly Found[], scope: Scope, packets: Pac
 function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
   const { rule, finding, cause } = linked;
   const { count, first, last, harm } = finding;
-  const narrowed = (words: Message) => withPatternsAmong(words, () => knownIds(scope.cluster));
+  const narrowed = (words: Message) => withPatternsAmong(words, () => knownIds(scope.model));
   const rendered = render(linked);
   const wording = {
     title: narrowed(rendered.title),

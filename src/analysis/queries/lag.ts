@@ -6,7 +6,7 @@ import { type CommittedOffset, firstUncommittedOffset, knownSince, lagAt } from 
 import type { ShareOffset } from '../entities/shares.ts';
 import { isInDoubt, plus } from '../entities/traffic.ts';
 import { commitsSeenUntil, knownLagSums } from '../inference/consumers/lag-coverage.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 
@@ -25,12 +25,12 @@ export type Offset = CommittedOffset | ShareOffset;
 
 /** The lag of groups in a time window, for the rows of `traffic` and the pages of `describe`. */
 export class LagQuery {
-  readonly #cluster: Cluster;
+  readonly #model: Model;
   /** The selected time window in seconds since 1970; null if the capture has no timestamps. */
   readonly #span: { readonly start: number; readonly end: number } | null;
 
-  constructor({ cluster, span: { start, end } }: Scope) {
-    this.#cluster = cluster;
+  constructor({ model, span: { start, end } }: Scope) {
+    this.#model = model;
     this.#span = start && end && { start: secondsOf(start), end: secondsOf(end) };
   }
 
@@ -61,7 +61,7 @@ export class LagQuery {
 
   /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
   #knownUntil(lag: CommittedOffset): number | null {
-    return this.#span && lagOf(lag) ? commitsSeenUntil(this.#cluster, lag, this.#span.end) : null;
+    return this.#span && lagOf(lag) ? commitsSeenUntil(this.#model, lag, this.#span.end) : null;
   }
 
   #lastKnown(known: readonly CommittedOffset[]): LagMembers['lastKnown'] {
@@ -77,7 +77,7 @@ export class LagQuery {
     if (this.#span === null || known.length === 0) return null;
     const { start, end } = this.#span;
     const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
-    return knownLagSums(this.#cluster, known, times);
+    return knownLagSums(this.#model, known, times);
   }
 }
 

@@ -26,13 +26,13 @@ export class LeaderQuery {
 
   /** All partitions whose leader or state is known, whatever the filter. */
   partitions(): readonly Partition[] {
-    this.#partitions ??= [...knownPartitions(this.#scope.cluster, 'all')].filter((each) => this.stateOf(each) ?? this.leadingBroker(each));
+    this.#partitions ??= [...knownPartitions(this.#scope.model, 'all')].filter((each) => this.stateOf(each) ?? this.leadingBroker(each));
     return this.#partitions;
   }
 
   members(partition: Partition): PartitionStateMembers {
     const { listed, leading } = this.#at(partition);
-    const { topics } = this.#scope.cluster;
+    const { topics } = this.#scope.model;
     return {
       leader: leading?.leader ?? null,
       replicas: listed?.replicas.length ? listed.replicas : null,
@@ -55,16 +55,16 @@ export class LeaderQuery {
 
   /** Null if there is no leader, or it is unknown. Where no node id is known, it is the only broker that served the partition. */
   leadingBroker(partition: Partition): Broker | null {
-    const { cluster } = this.#scope;
+    const { model } = this.#scope;
     const { leading } = this.#at(partition);
-    if (leading !== undefined) return leading.leader < 0 ? null : brokerWithId(cluster, leading.leader, leading.server);
-    const [broker = null, other] = new Set(leaderSignsOf(cluster, partition).map(({ first }) => brokerAt(cluster, first.server)));
+    if (leading !== undefined) return leading.leader < 0 ? null : brokerWithId(model, leading.leader, leading.server);
+    const [broker = null, other] = new Set(leaderSignsOf(model, partition).map(({ first }) => brokerAt(model, first.server)));
     return other === undefined ? broker : null;
   }
 
   #at(partition: Partition): Leadership {
     if (this.#latest?.partition === partition) return this.#latest;
-    const histories = historiesOf(this.#scope.cluster, partition);
+    const histories = historiesOf(this.#scope.model, partition);
     const hasBegun = ({ since }: PartitionState) => this.#scope.overlaps(since, null);
     const { states = [], leaders = [] } = histories.findLast((each) => each.leaders.some(hasBegun)) ?? histories[0] ?? {};
     this.#latest = { partition, listed: states.findLast(hasBegun) ?? states[0], leading: leaders.findLast(hasBegun) ?? leaders[0] };

@@ -25,10 +25,10 @@ interface Share {
 }
 
 /** The largest shares of each measure, by service and API. */
-export function loadRows({ cluster, filteredCounts }: Scope): LoadRow[] {
+export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
   const byRole = indexed(filteredCounts.requests.requests.byClient.values(), ({ client }) => client.nodeId !== null);
   const [followers = [], loads = []] = [byRole.get(true), byRole.get(false)];
-  const all = [...indexed(loads, ({ client }) => serviceOf(cluster, client)).values()];
+  const all = [...indexed(loads, ({ client }) => serviceOf(model, client)).values()];
   return MEASURES.flatMap((measure) => {
     const [total = 0, replication = 0] = [loads, followers].map((each) =>
       sumOf([...amountsByApi(each, measure).values()], (amount) => amount),
@@ -39,8 +39,8 @@ export function loadRows({ cluster, filteredCounts }: Scope): LoadRow[] {
         .filter((part) => part.amount > 0);
       const parts = own.toSorted((one, other) => other.amount - one.amount) as NonEmpty<Part>;
       // Only the instances that used the API are named.
-      const [users] = byService(cluster, parts, ({ client }) => client) as NonEmpty<Service<Part>>;
-      const name = message`${apiKey === FETCH ? readerName(cluster, users) : users.name}${mainInstance(parts, amount)}`;
+      const [users] = byService(model, parts, ({ client }) => client) as NonEmpty<Service<Part>>;
+      const name = message`${apiKey === FETCH ? readerName(model, users) : users.name}${mainInstance(parts, amount)}`;
       const row: LoadRow = {
         type: 'load',
         measure,

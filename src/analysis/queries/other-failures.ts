@@ -24,8 +24,8 @@ import { resourcesOf } from '../findings/wording/resources.ts';
 import { mayHost, outageAt, outageConnections, outages } from '../inference/brokers/outages.ts';
 import { failedConnections } from '../inference/connections/failed-attempts.ts';
 import { outageBehindFailure, reportedFailures, routineFailures } from '../inference/requests/triage.ts';
-import type { Cluster } from '../model/cluster.ts';
 import { THROTTLED } from '../model/errors.ts';
+import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type Found, linkedFindings } from './findings.ts';
 
@@ -57,15 +57,15 @@ export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailu
 }
 
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
-  const { cluster, filteredCounts } = scope;
-  const coverages = [errorCoverage(found), leaderChangeCoverage(cluster, found), restartCoverage(cluster)];
-  const others = failurePartsOf(cluster, filteredCounts.requests.errors).filter(
+  const { model, filteredCounts } = scope;
+  const coverages = [errorCoverage(found), leaderChangeCoverage(model, found), restartCoverage(model)];
+  const others = failurePartsOf(model, filteredCounts.requests.errors).filter(
     ({ episode, code, topic }) =>
       code !== THROTTLED &&
-      !reportedFailures(cluster).has(episode) &&
-      !routineFailures(cluster).has(episode) &&
+      !reportedFailures(model).has(episode) &&
+      !routineFailures(model).has(episode) &&
       (topic === null || scope.hasResource({ type: TOPIC, name: topic.name })) &&
-      outageBehindFailure(cluster, episode) === undefined &&
+      outageBehindFailure(model, episode) === undefined &&
       !coverages.some((isCovered) => isCovered(episode)),
   );
   return grouped(inOrder(others), ({ origin, code, broker }) => [broker.clusterId, origin.apiKey, code])
@@ -81,7 +81,7 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
         outcome: null,
         server: origin.server,
         count: countResponses(alike),
-        text: () => [errorSentence(scope, alike), meaningSentence(scope, alike), outcomeSentence(cluster, alike, scope.span.end)],
+        text: () => [errorSentence(scope, alike), meaningSentence(scope, alike), outcomeSentence(model, alike, scope.span.end)],
       };
     });
 }
@@ -101,7 +101,7 @@ function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
 }
 
 /** Returns a test of whether an error only told a client of a new leader or coordinator, after an event that a finding reports. */
-export function leaderChangeCoverage(cluster: Cluster, found: readonly Found[]): (failure: Failure) => boolean {
+export function leaderChangeCoverage(model: Model, found: readonly Found[]): (failure: Failure) => boolean {
   const changes = found.flatMap(({ linked: { rule, finding } }) =>
     rule.code === 'leader-changed' ? (finding.about.topics ?? []).map(({ likely }) => ({ topic: likely, finding })) : [],
   );
@@ -114,14 +114,14 @@ export function leaderChangeCoverage(cluster: Cluster, found: readonly Found[]):
     if (!leaderErrors.has(code) || topic === null) return false;
     return (
       (byTopic.get(topic.likely) ?? []).some(({ finding }) => isDuring(finding, failure)) ||
-      outageAt(cluster, origin.server, first, (outage) => mayHost(outage, topic)) !== undefined
+      outageAt(model, origin.server, first, (outage) => mayHost(outage, topic)) !== undefined
     );
   };
 }
 
 /** Returns a test of whether an error only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
-function restartCoverage(cluster: Cluster): (failure: Failure) => boolean {
-  const stops = outages(cluster).filter(({ kind }) => kind !== 'unresponsive');
+function restartCoverage(model: Model): (failure: Failure) => boolean {
+  const stops = outages(model).filter(({ kind }) => kind !== 'unresponsive');
   return ({ code, count, origin, latest }) => {
     if (!sessionErrors.has(code)) return false;
     const before = [origin, latest].map(({ server, last }) =>
@@ -135,7 +135,7 @@ function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
   return !(elapsed(span.last, first) > RECOVERY_MILLIS || elapsed(until, span.first) > RECOVERY_MILLIS);
 }
 
-function errorSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
+function errorSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
   const [{ origin, code }] = alike;
   const resources = resourcesOf(alike.flatMap((each) => resourceOfFailure(each) ?? []));
   const groups = resourcesOf(alike.flatMap(({ topic, group }) => (topic && group) ?? []));
@@ -147,31 +147,31 @@ function errorSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
     resources.count > 0 && message`for ${namesOf(resources)}`,
     groups.count > 0 && message`in ${namesOf(groups)}`,
   );
-  return message`${request} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(cluster, alike))}`;
+  return message`${request} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(model, alike))}`;
 }
 
-function meaningSentence({ cluster }: Scope, alike: NonEmpty<Failure>): Message {
+function meaningSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
   const [failure] = alike;
   const isBriefAtFollower = ({ origin, code, longestMillis }: Failure) =>
     origin.apiKey === FETCH && origin.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
   if (alike.every(isBriefAtFollower)) return plain('a follower gets this briefly when a partition is created, moved or deleted');
-  return hintOf(cluster, failure, failure.last)?.sentence ?? plain(errorFacts(failure.origin.apiKey, failure.code).meaning);
+  return hintOf(model, failure, failure.last)?.sentence ?? plain(errorFacts(failure.origin.apiKey, failure.code).meaning);
 }
 
 function otherAttempts(scope: Scope): OtherFailure[] {
-  const { cluster, filter } = scope;
+  const { model, filter } = scope;
   // A connection without a request has no client id, topic or API that a filter could match.
   if (filter !== null && !filter.isNetworkOnly) return [];
   // A connection can last longer than its finding, so a time range may leave out the finding but not the connection.
   const byServer = indexed(
-    linkedFindings(cluster).flatMap(({ finding }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
+    linkedFindings(model).flatMap(({ finding }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
     ({ server }) => server,
   );
   const isCovered = (each: Connection) =>
-    outageConnections(cluster).has(each) ||
-    outageAt(cluster, each.server, each.first, ({ servers }) => servers.includes(each.server)) !== undefined ||
+    outageConnections(model).has(each) ||
+    outageAt(model, each.server, each.first, ({ servers }) => servers.includes(each.server)) !== undefined ||
     (byServer.get(each.server) ?? []).some(({ finding }) => finding.about.hosts?.includes(each.host) && isDuring(finding, each));
-  const others = [...failedConnections(cluster)].filter(
+  const others = [...failedConnections(model)].filter(
     (each) => scope.hasOccurrence({ ...each, server: each.server.address }) && !isCovered(each),
   );
   return grouped(others, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((alike) => ({
@@ -180,7 +180,7 @@ function otherAttempts(scope: Scope): OtherFailure[] {
     outcome: alike[0].outcome,
     server: alike[0].server,
     count: alike.length,
-    text: () => [attemptsSentence(cluster, alike), brokerHostSentence(cluster, alike)],
+    text: () => [attemptsSentence(model, alike), brokerHostSentence(model, alike)],
   }));
 }
 

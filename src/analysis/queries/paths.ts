@@ -8,9 +8,9 @@ import { bytesOverTime } from './over-time.ts';
 
 /** One row for each network path, the worst first: by kind of fault, then by share of lost segments, then by bytes. */
 export function* pathRows(scope: Scope): Generator<PathRow> {
-  const { cluster, span } = scope;
+  const { model, span } = scope;
   const faults = indexed(
-    pathFaults(cluster).flatMap((fault) => fault.paths.map((path) => ({ path, kind: fault.kind }))),
+    pathFaults(model).flatMap((fault) => fault.paths.map((path) => ({ path, kind: fault.kind }))),
     ({ path }) => path,
   );
   const ranked = chosenPaths(scope).map((path) => {
@@ -48,12 +48,12 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
 }
 
 export function chosenPaths(scope: Scope): Path[] {
-  const all = paths(scope.cluster);
+  const all = paths(scope.model);
   if (scope.filter === null) return [...all.values()];
   const { filter, matches } = scope;
   const tookPart = ({ clients }: Path) => filter.isNetworkOnly || clients.some((client) => matches.clients.has(client));
   const chosen = new Set(
-    tcpConnections(scope.cluster).flatMap((connection) =>
+    tcpConnections(scope.model).flatMap((connection) =>
       scope.hasOccurrence({ ...connection, server: connection.server.address }) ? pathKey(connection) : [],
     ),
   );

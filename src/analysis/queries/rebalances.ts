@@ -4,8 +4,8 @@ import { elapsed, type PacketNames } from '../../origin/instants.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { expiriesOf } from '../inference/groups/expiries.ts';
 import { type Rebalance, rebalancesOf } from '../inference/groups/rebalances.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
+import type { Model } from '../model/model.ts';
 import type { Participant } from '../model/participants.ts';
 import type { Scope } from '../scope/scope.ts';
 
@@ -14,7 +14,7 @@ const NAMED_TOPICS = 100;
 
 /** The rebalances in order of time. If the filter matches one member, the row still has all members. */
 export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<RebalanceRow> {
-  for (const rebalance of rebalancesOf(scope.cluster)) {
+  for (const rebalance of rebalancesOf(scope.model)) {
     if (!isChosen(scope, rebalance)) continue;
     const { group, server, generation, isClassic, first, last, participants, leader } = rebalance;
     const millis = elapsed(first, last);
@@ -30,7 +30,7 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
       ...packets.ref(first),
       durationMs: Number.isNaN(millis) ? null : millis,
       hasAllMembers: leader !== undefined,
-      members: membersOf(scope.cluster, rebalance),
+      members: membersOf(scope.model, rebalance),
     };
   }
 }
@@ -42,7 +42,7 @@ function isChosen(scope: Scope, { group, participants, absent, left, first, last
   return hasRequest && (scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasTopic));
 }
 
-function membersOf(cluster: Cluster, rebalance: Rebalance): RebalanceMember[] {
+function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
   const { participants, late, absent, retained, left, unsynced } = rebalance;
   const [waitedFor, neverSynced] = [new Set<Member | undefined>([...late, ...absent]), new Set<Member | undefined>(unsynced)];
   const row = (facts: Partial<Participant> & Pick<Participant, 'memberId'>, outcome: RebalanceMember['outcome']): RebalanceMember => {
@@ -59,7 +59,7 @@ function membersOf(cluster: Cluster, rebalance: Rebalance): RebalanceMember[] {
       topicCount: topics?.length ?? null,
       ...(facts.pattern !== undefined && { topicPattern: facts.pattern }),
       assignors: facts.assignors ?? null,
-      assignment: assignment?.map(({ topic, partitions }) => ({ topic: cluster.topics.name(topic), partitions })) ?? null,
+      assignment: assignment?.map(({ topic, partitions }) => ({ topic: model.topics.name(topic), partitions })) ?? null,
       waitedFor: waitedFor.has(member),
       synced: sync ? true : neverSynced.has(member) ? false : null,
     };
@@ -72,7 +72,7 @@ function membersOf(cluster: Cluster, rebalance: Rebalance): RebalanceMember[] {
     if (member !== undefined) return row({ ...each, member }, 'absent');
     return row(each, each.isNew === undefined ? null : each.isNew ? 'joined' : 'rejoined');
   };
-  const expired = (expiriesOf(cluster).get(rebalance) ?? []).map(({ member }) => member);
+  const expired = (expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member);
   const removed = [...new Set([...absent, ...expired, ...left])].filter(({ id }) => !retainedById.has(id));
   return [...participants.map(listed), ...removed.map(gone)];
 }

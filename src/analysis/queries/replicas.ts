@@ -35,12 +35,12 @@ export class ReplicaQuery {
   #eventful: ReadonlySet<Partition> | null = null;
 
   constructor(scope: Scope, details: ReplicaDetails, leaders: LeaderQuery) {
-    const { cluster } = scope;
+    const { model } = scope;
     this.#scope = scope;
     this.#details = details;
     this.#leaders = leaders;
-    this.#logs = indexed(details.logs.values(), ({ event }) => inPartition(cluster, event).partition);
-    this.#reassignments = new Map(Array.from(details.reassignments.values(), (each) => [inPartition(cluster, each).partition, each]));
+    this.#logs = indexed(details.logs.values(), ({ event }) => inPartition(model, event).partition);
+    this.#reassignments = new Map(Array.from(details.reassignments.values(), (each) => [inPartition(model, each).partition, each]));
   }
 
   /** The partitions whose replicas, followers or reassignment were seen. */
@@ -53,7 +53,7 @@ export class ReplicaQuery {
 
   /** Whether a follower of the partition was seen to fetch, or may be out of sync. */
   mayShowReplication(partition: Partition): boolean {
-    this.#eventful ??= knownPartitions(this.#scope.cluster, 'eventful');
+    this.#eventful ??= knownPartitions(this.#scope.model, 'eventful');
     return this.#logs.has(partition) || this.#reassignments.has(partition) || this.#eventful.has(partition);
   }
 
@@ -73,16 +73,16 @@ export class ReplicaQuery {
   }
 
   of(partition: Partition): Replica[] {
-    const { cluster, filteredCounts } = this.#scope;
+    const { model, filteredCounts } = this.#scope;
     const { leader: leaderId, replicas, isr, stateTime } = this.#leaders.members(partition);
     const seen = (this.#logs.get(partition) ?? [])
       .flatMap((log) =>
-        Array.from(log.followers, ([nodeId, follower]) => ({ nodeId, follower, log, from: brokerAt(cluster, follower.origin.server) })),
+        Array.from(log.followers, ([nodeId, follower]) => ({ nodeId, follower, log, from: brokerAt(model, follower.origin.server) })),
       )
       .filter(({ follower }) => !this.#mayBeOfDeletedTopic(partition, follower.origin))
       .sort((one, other) => compareTimes(one.follower.origin.first, other.follower.origin.first));
     const leader = leaderId === null ? (seen.at(-1)?.from ?? null) : this.#leaders.leadingBroker(partition);
-    const highWatermark = logsOf(cluster, filteredCounts.offsets.traffic).get(partition)?.highWatermark.value ?? -1;
+    const highWatermark = logsOf(model, filteredCounts.offsets.traffic).get(partition)?.highWatermark.value ?? -1;
     const adding = this.#adding(partition);
     const newcomers = seen.filter(({ follower }) => replicas === null || isOlder(stateTime, follower.origin)).map(({ nodeId }) => nodeId);
     const nodeIds = [...new Set([...(replicas ?? isr ?? []), ...(adding ?? []), ...newcomers])].filter(
@@ -109,7 +109,7 @@ export class ReplicaQuery {
   }
 
   #mayBeOfDeletedTopic({ topic }: Partition, { last }: Origin): boolean {
-    const replacement = lastReplacementOf(this.#scope.cluster, topic);
+    const replacement = lastReplacementOf(this.#scope.model, topic);
     return replacement !== undefined && leastElapsed(replacement.last, last) < 0;
   }
 

@@ -1,7 +1,7 @@
 import { indexed, sumOf } from '../../base/collections.ts';
 import type { Flow } from '../entities/topics.ts';
 import { byServiceInTopic, isWorthFolding, type Service } from '../findings/services.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 
 /** An instance is named if it wrote this share of its service's records, which must be enough to rule out chance. */
 const DOMINANT_SHARE = 0.8;
@@ -12,10 +12,10 @@ const MIN_INSTANCES = 3;
  * Folds flows of one topic and role into services, the largest first, if that is worth it for a list with room for `most`. Instances that
  * differ from the others, in their errors, group or settings or by writing nearly everything, are kept apart.
  */
-export function flowsByService(cluster: Cluster, flows: readonly Flow[], most: number): Service<Flow>[] | null {
+export function flowsByService(model: Model, flows: readonly Flow[], most: number): Service<Flow>[] | null {
   const clientOf = ({ origin }: Flow) => origin.client;
-  if (!isWorthFolding(cluster, flows.length, most)) return null;
-  const services = byServiceInTopic(cluster, flows, clientOf).flatMap((service) => {
+  if (!isWorthFolding(model, flows.length, most)) return null;
+  const services = byServiceInTopic(model, flows, clientOf).flatMap((service) => {
     const { items } = service;
     const records = sumOf(items, (flow) => flow.records);
     const canDominate = items[0].role === 'producer' && items.length >= MIN_INSTANCES && records >= MIN_RECORDS;
@@ -23,7 +23,7 @@ export function flowsByService(cluster: Cluster, flows: readonly Flow[], most: n
     const hasSeveralPrincipals = new Set(items.flatMap(({ principal }) => principal ?? [])).size > 1;
     const isDominant = (flow: Flow) => canDominate && flow.records >= DOMINANT_SHARE * records;
     const alike = indexed(items, (flow) => `${isDominant(flow)} ${outcomeOf(flow)} ${hasSeveralPrincipals && flow.principal}`);
-    return alike.size === 1 ? service : [...alike.values()].flatMap((same) => byServiceInTopic(cluster, same, clientOf));
+    return alike.size === 1 ? service : [...alike.values()].flatMap((same) => byServiceInTopic(model, same, clientOf));
   });
   const bytesOf = ({ items }: Service<Flow>) => sumOf(items, ({ bytes }) => bytes);
   return services.sort((one, other) => bytesOf(other) - bytesOf(one));

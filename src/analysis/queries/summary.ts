@@ -23,10 +23,10 @@ import { hintOf } from '../findings/wording/hints.ts';
 import { overdueOrigins } from '../inference/brokers/waits.ts';
 import { capturePoint } from '../inference/capture-point.ts';
 import { exposuresOf } from '../inference/connections/exposures.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
 import type { Failure, NamedResource } from '../model/errors.ts';
+import type { Model } from '../model/model.ts';
 import type { ConfigClient, RequestCounts } from '../model/requests.ts';
 import { missingResponses } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -49,10 +49,10 @@ interface SummaryOptions extends ConfigOptions {
 }
 
 /** The rows of `summary`: each type together, in the order of the output contract. */
-export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: SummaryOptions): Generator<SummaryRow> {
+export function* summaryRows(model: Model, record: SummaryRecord, options: SummaryOptions): Generator<SummaryRow> {
   const { packets, scope } = options;
   const traffic = new TrafficQuery(scope);
-  const capture = captureRow(cluster, record, traffic);
+  const capture = captureRow(model, record, traffic);
   yield capture;
   const findings = findingsIn(scope, packets);
   yield* (options.isFolded ? foldedFindings(findings, scope, packets) : findings).map(({ row }) => row);
@@ -60,8 +60,8 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: S
   yield* apiRows(scope);
   yield* clientRows(scope, capture.seconds, packets, options.isFolded);
   yield* refusalRows(scope, packets);
-  yield* alterationRows(cluster, options);
-  yield* createdRows(cluster, options);
+  yield* alterationRows(model, options);
+  yield* createdRows(model, options);
   yield* versionRows(scope, packets);
   yield* connectionRows(scope, packets);
   yield* traffic.summaryRows(options.isFolded);
@@ -71,19 +71,19 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: S
   yield* profileRows(scope, packets);
 }
 
-function captureRow(cluster: Cluster, record: SummaryRecord, { totals }: TrafficQuery): CaptureRow {
+function captureRow(model: Model, record: SummaryRecord, { totals }: TrafficQuery): CaptureRow {
   const { packets, bytes, firstTime, lastTime, connections, exchanges, lost, tlsUnanswered } = record;
-  const seconds = ratio(elapsed(cluster.capture.start, cluster.capture.end), 1000, 6);
-  const [clusters, { withoutBeginning }] = [[...cluster.brokers.clusterIds.keys()], cluster.connections];
-  const read = { packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost, unread: unreadData(cluster) };
-  const capturedAt = capturePoint(cluster);
+  const seconds = ratio(elapsed(model.capture.start, model.capture.end), 1000, 6);
+  const [clusters, { withoutBeginning }] = [[...model.brokers.clusterIds.keys()], model.connections];
+  const read = { packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost, unread: unreadData(model) };
+  const capturedAt = capturePoint(model);
   const optional = { ...(tlsUnanswered !== undefined && { tlsUnanswered }), ...(capturedAt && { capturedAt }) };
   return { type: 'capture', ...read, clusters, withoutBeginning, ...totals, ...optional };
 }
 
 function apiRows(scope: Scope): ApiRow[] {
   const overdue = indexed(
-    overdueOrigins(scope.cluster).filter((origin) => scope.hasRequest(origin)),
+    overdueOrigins(scope.model).filter((origin) => scope.hasRequest(origin)),
     ({ apiKey }) => apiKey,
   );
   return [...scope.filteredCounts.requests.requests.apis]
@@ -107,17 +107,17 @@ function apiRows(scope: Scope): ApiRow[] {
 }
 
 /** One row for each client id. The busiest minute, and whether that is a storm, are those of one cluster, as in the finding. */
-function clientRows({ cluster, filteredCounts }: Scope, seconds: number | null, packets: PacketNames, isFolded = false): ClientRow[] {
+function clientRows({ model, filteredCounts }: Scope, seconds: number | null, packets: PacketNames, isFolded = false): ClientRow[] {
   const byId = [...indexed(filteredCounts.requests.requests.configClients, ([clientId]) => clientId)].map(([id, entries]) => {
     const inClusters = entries.map(([, client]) => client);
     return { id, inClusters, row: clientRow(id, inClusters, seconds, packets) };
   });
   // People get one row for each service. An instance with a storm keeps its own.
-  const foldsServices = isFolded && isWorthFolding(cluster, byId.length, MAX_UNFOLDED_CLIENTS);
+  const foldsServices = isFolded && isWorthFolding(model, byId.length, MAX_UNFOLDED_CLIENTS);
   const rows = Array.from(indexed(byId, (each) => (foldsServices && !each.row.storm ? serviceKey(each.id) : each)).values(), (same) => {
     if (same.length === 1) return same[0].row;
     const instances = same.map(({ id }) => ({ id, host: '' })) as NonEmpty<ClientOnHost>;
-    const [service, pattern] = [countedServiceId(instances, knownIds(cluster)), serviceId(instances, knownIds(cluster))];
+    const [service, pattern] = [countedServiceId(instances, knownIds(model)), serviceId(instances, knownIds(model))];
     const sum = clientRow(
       same[0].id,
       same.flatMap(({ inClusters }) => inClusters),
@@ -160,13 +160,13 @@ function clientRow(clientId: string | null, inClusters: readonly ConfigClient[],
 }
 
 function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
-  const { cluster, filteredCounts } = scope;
+  const { model, filteredCounts } = scope;
   const isChosen = ({ typeName, name }: NamedResource) => scope.hasResource({ type: codeNamed(resourceTypes, typeName), name });
   const refused = filteredCounts.requests.errors
     .all()
     .filter(({ origin, resource }) => origin.apiKey === DESCRIBE_CONFIGS && resource && isChosen(resource));
   const keyOf = ({ origin, resource, code }: Failure) => [
-    clusterIdOf(cluster, origin.server),
+    clusterIdOf(model, origin.server),
     origin.client.serial,
     origin.principal,
     resource,
@@ -180,7 +180,7 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
     const acl = guard
       ? message`DESCRIBE_CONFIGS on ${guard} ${guard === 'CLUSTER' ? 'kafka-cluster' : typed(guard === 'GROUP' ? 'group' : 'topic', name, name)}`
       : null;
-    const hint = hintOf(cluster, resolvedFailure(cluster, episodes[0]), last)?.ofRefusalRow ?? null;
+    const hint = hintOf(model, resolvedFailure(model, episodes[0]), last)?.ofRefusalRow ?? null;
     const row: RefusalRow = {
       type: 'refusal',
       ...packets.ref(first),
@@ -204,7 +204,7 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
 }
 
 function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
-  for (const { origin, apiVersion, outcome } of scope.cluster.requests.unsupported.values()) {
+  for (const { origin, apiVersion, outcome } of scope.model.requests.unsupported.values()) {
     if (!scope.hasExchange(origin.first)) continue;
     const { client, endpoint, apiKey, first } = origin;
     yield { type: 'unsupported', clientId: client.id, client: endpoint, ...apiMembers(apiKey), apiVersion, ...packets.ref(first), outcome };
@@ -216,11 +216,11 @@ function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow>
 }
 
 function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
-  const { foreign, tls } = scope.cluster.connections;
-  for (const { at, ...members } of foreign.all().map((each) => (each.protocol === 'TLS' ? oriented(scope.cluster, each) : each)))
+  const { foreign, tls } = scope.model.connections;
+  for (const { at, ...members } of foreign.all().map((each) => (each.protocol === 'TLS' ? oriented(scope.model, each) : each)))
     if (scope.hasOccurrence({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
-  const listeners = grouped(tls.values(), ({ facts }) => tlsKey(oriented(scope.cluster, facts))).map((alike) => ({
-    facts: oriented(scope.cluster, alike[0].facts),
+  const listeners = grouped(tls.values(), ({ facts }) => tlsKey(oriented(scope.model, facts))).map((alike) => ({
+    facts: oriented(scope.model, alike[0].facts),
     connections: sumOf(alike, ({ connections }) => connections),
     decrypted: sumOf(alike, ({ decrypted }) => decrypted),
   }));
@@ -232,7 +232,7 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
     const alert = facts.alert && withMessages({ from: facts.alert.from, name: facts.alert.name, text }, { text: plain(text) });
     yield { type: 'tls', server, serverName, version, cipher, certificate, reason, alert, ...counts, ...packets.ref(first) };
   }
-  for (const { first, apiName, path, client, sender, key } of exposuresOf(scope.cluster).filter((each) => isExposureChosen(each, scope)))
+  for (const { first, apiName, path, client, sender, key } of exposuresOf(scope.model).filter((each) => isExposureChosen(each, scope)))
     yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal ?? null, key };
 }
 

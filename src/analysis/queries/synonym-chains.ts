@@ -13,7 +13,7 @@ import { type ConfigOptions, resourceMembers, sourced } from './config-members.t
 
 /** The synonym chains of the keys that `--key` names exactly, as they were at the end of the selected time window. */
 export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
-  const { configs } = scope.cluster;
+  const { configs } = scope.model;
   const { servers, secrecy } = configs.history;
   for (const key of new Set(scope.filter?.options.key?.split(','))) {
     for (const whole of [...configs.resources(TOPIC), ...configs.resources(BROKER)]) {
@@ -48,7 +48,7 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
 
 /** The values that override each other at one broker, in order of precedence. */
 function chainOf(resource: ConfigResource, key: string, description: ResourceDescription, scope: Scope): Synonym[] {
-  const { history } = scope.cluster.configs;
+  const { history } = scope.model.configs;
   const isPast: Moment = (at) => scope.overlaps(at, null);
   const levels = history.levelsAt(description.server);
   const last = history.lastConfigs({ resource, server: description.server }, isPast).find((each) => each.key === key);

@@ -7,32 +7,32 @@ import { compareTimes, isAfter } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { brokerRows, type TimelineOptions } from './broker-values.ts';
 import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
 import { deletionMembers } from './config-writes.ts';
 
 /** The cluster's config history and the values that each broker reported, in order of time. Rows are generated on demand. */
-export function* timelineRows(cluster: Cluster, options: TimelineOptions): Generator<TimelineRow> {
+export function* timelineRows(model: Model, options: TimelineOptions): Generator<TimelineRow> {
   const times = knownTimes(shownChanges(options));
   const knownAt = (change: ConfigChange) => times.get(change) ?? change.notAfter;
   const changes = [...times.keys()].sort((one, other) => compareTimes(knownAt(one), knownAt(other))).reverse();
-  for (const { at, rows } of brokerRows(cluster, options)) {
+  for (const { at, rows } of brokerRows(model, options)) {
     while (changes.length > 0 && !isAfter(knownAt(changes.at(-1) as ConfigChange), at))
-      yield historyRow(changes.pop() as ConfigChange, cluster, options);
+      yield historyRow(changes.pop() as ConfigChange, model, options);
     yield* rows;
   }
-  for (const change of changes.reverse()) yield historyRow(change, cluster, options);
+  for (const change of changes.reverse()) yield historyRow(change, model, options);
 }
 
 /** The `history` rows alone. */
-export function historyRows(cluster: Cluster, options: ConfigOptions): HistoryRow[] {
-  return shownChanges(options).map((change) => historyRow(change, cluster, options));
+export function historyRows(model: Model, options: ConfigOptions): HistoryRow[] {
+  return shownChanges(options).map((change) => historyRow(change, model, options));
 }
 
 /** The creations and deletions of the topics that have `history` rows. */
-export function* topicEventRows({ configs }: Cluster, options: ConfigOptions): Generator<TopicEventRow> {
+export function* topicEventRows({ configs }: Model, options: ConfigOptions): Generator<TopicEventRow> {
   const changed = new Set(shownChanges(options).flatMap(({ resource }) => (resource.type === TOPIC ? resource.name : [])));
   for (const { resource, server } of changed.size === 0 ? [] : configs.inEachCluster(TOPIC)) {
     const clusterId = configs.history.servers.clusterIdOf(server);
@@ -73,12 +73,12 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
   return chosenChanges(scope).filter((change) => !onlySet || !hasOnlyDefaults(change));
 }
 
-function historyRow(change: ConfigChange, cluster: Cluster, options: ConfigOptions): HistoryRow {
+function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { by: write, edit, inherited, isSecret } = change;
   const shown = (state: ConfigChange['from']) =>
     Object.assign(sourced(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), { isSet: state.isSet });
   const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
-  const clusterId = cluster.configs.history.servers.clusterIdOf(change.server);
+  const clusterId = model.configs.history.servers.clusterIdOf(change.server);
   return {
     type: 'history',
     broker: change.broker,
@@ -94,7 +94,7 @@ function historyRow(change: ConfigChange, cluster: Cluster, options: ConfigOptio
     evidence: change.evidence,
     effect: change.effect,
     ...(change.op === 'CREATE' && write === null ? { isOfNewTopic: true } : {}),
-    ...deletionMembers(write, cluster, options),
+    ...deletionMembers(write, model, options),
     ...authorOf(causes),
   };
 }

@@ -27,7 +27,7 @@ import { byServiceInTopic, isWorthFolding, type Service, serviceCell } from '../
 import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
 import { hostText } from './host-text.ts';
@@ -43,7 +43,7 @@ const SUMMARY_ROWS = 10;
 
 /** The rows of `traffic`: producers, consumers and consumer lag. Within each type of row, the largest comes first. */
 export class TrafficQuery {
-  readonly #cluster: Cluster;
+  readonly #model: Model;
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
   /** As they were at the end of the selected time window. */
@@ -56,10 +56,10 @@ export class TrafficQuery {
 
   /** Counts come from the exchanges that match the filter. Offsets, groups and leaders come from all exchanges. */
   constructor(scope: Scope) {
-    const { cluster, filteredCounts, exchanges, matches } = scope;
-    this.#cluster = cluster;
+    const { model, filteredCounts, exchanges, matches } = scope;
+    this.#model = model;
     this.#scope = scope;
-    this.#flows = flowsOf(cluster, filteredCounts.volumes.traffic)
+    this.#flows = flowsOf(model, filteredCounts.volumes.traffic)
       .filter(({ topic, group }) => this.#isChosen(topic, group))
       .sort((one, other) => other.bytes - one.bytes);
     const { start } = scope.span;
@@ -67,13 +67,13 @@ export class TrafficQuery {
     const tookPart = (group: Group, server: Server) =>
       exchanges === null ||
       (exchanges.isTimeOnly ? start !== null : matches.groups.get(server, group.id) !== undefined || fetching.has(group));
-    this.#lags = committedOffsetsOf(cluster, filteredCounts.offsets).filter(
+    this.#lags = committedOffsetsOf(model, filteredCounts.offsets).filter(
       ({ topic, group, server }) => this.#isChosen(topic, group) && tookPart(group, server),
     );
-    this.#shareOffsets = shareOffsetsIn(cluster, filteredCounts.offsets.shares).filter(
+    this.#shareOffsets = shareOffsetsIn(model, filteredCounts.offsets.shares).filter(
       ({ topic, group, origin }) => this.#isChosen(topic, group) && tookPart(group, origin.server),
     );
-    this.#deliveries = indexed(shareDeliveriesIn(cluster, filteredCounts.volumes.shares), flowKey);
+    this.#deliveries = indexed(shareDeliveriesIn(model, filteredCounts.volumes.shares), flowKey);
     this.#lag = new LagQuery(scope);
     this.#leaders = new LeaderQuery(scope);
   }
@@ -99,7 +99,7 @@ export class TrafficQuery {
     yield* this.topics();
     for (const ofTopic of this.#flowsByTopic()) {
       for (const [role, flows] of indexed(ofTopic, (flow) => flow.role)) {
-        const services = role === 'follower' ? null : flowsByService(this.#cluster, flows, SHOWN_FLOWS);
+        const services = role === 'follower' ? null : flowsByService(this.#model, flows, SHOWN_FLOWS);
         yield* services?.map((service) => this.#serviceRow(service)) ?? this.flows(flows);
       }
     }
@@ -142,13 +142,13 @@ export class TrafficQuery {
   }
 
   #topicWithServices(flows: NonEmpty<Flow>): TopicRow | ServiceTopicRow {
-    const [cluster, row] = [this.#cluster, this.#topicRow(flows)];
+    const [model, row] = [this.#model, this.#topicRow(flows)];
     const producers = flows.filter(({ role }) => role === 'producer');
-    const all = byServiceInTopic(cluster, producers, ({ origin }) => origin.client);
-    if (all.length === producers.length || !isWorthFolding(cluster, producers.length, NAMED_PRODUCERS - 1)) return row;
+    const all = byServiceInTopic(model, producers, ({ origin }) => origin.client);
+    if (all.length === producers.length || !isWorthFolding(model, producers.length, NAMED_PRODUCERS - 1)) return row;
     const largest = largestFirst(all, ({ items }) => sumOf(items, ({ bytes }) => bytes));
     const services = say.listed(
-      largest.map((service) => serviceCell(cluster, service, row.topic)),
+      largest.map((service) => serviceCell(model, service, row.topic)),
       NAMED_PRODUCERS - 1,
     );
     return withMessages({ ...row, services: messageText(services) }, { services });
@@ -160,7 +160,7 @@ export class TrafficQuery {
 
   #serviceRow(instances: Service<Flow>): ServiceFlowRow {
     const { items } = instances;
-    const service = serviceCell(this.#cluster, instances, items[0].topic.name, items[0].group?.id);
+    const service = serviceCell(this.#model, instances, items[0].topic.name, items[0].group?.id);
     const row = { ...this.#flowRow(items.reduce(joinFlows), items), service: messageText(service), instances: items.length };
     return withMessages(row, { service });
   }
@@ -199,9 +199,7 @@ export class TrafficQuery {
   *partitions(): Generator<PartitionRow> {
     const { volumes, offsets } = this.#scope.filteredCounts;
     const read = new Set(this.#scope.filter && this.#offsets.map(({ topic }) => topic));
-    const chosen = [...logsOf(this.#cluster, volumes.traffic).values()].filter(
-      ({ topic }) => read.has(topic) || this.#isChosen(topic, null),
-    );
+    const chosen = [...logsOf(this.#model, volumes.traffic).values()].filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
     const losses = indexed(lossesIn(this.#scope), ({ partition }) => partition);
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
     const volume = (log: PartitionLog) => log.bytesProduced || log.bytesConsumed || written(log);
@@ -212,7 +210,7 @@ export class TrafficQuery {
         (one, other) => written(other) - written(one) || volume(other) - volume(one) || one.partition.index - other.partition.index,
       )) {
         const { recordsProduced, recordsRefused, recordsUnconfirmed, bytesProduced, bytesConsumed, bytesReplicated } = log;
-        const state = logsOf(this.#cluster, offsets.traffic).get(log.partition) ?? log;
+        const state = logsOf(this.#model, offsets.traffic).get(log.partition) ?? log;
         yield {
           type: 'partition',
           ...partitionMembers(log.partition),
@@ -242,7 +240,7 @@ export class TrafficQuery {
     const groups = grouped(this.#offsets, (each) => [each.group.serial, each.topic.serial, isCommitted(each)]);
     const resumedAfter = (offsets: NonEmpty<Offset>) =>
       offsets.every(isCommitted) && offsets.length >= (offsets[0].topic.partitionCount ?? 0)
-        ? offsetsBeforeResumption(this.#cluster, offsets)
+        ? offsetsBeforeResumption(this.#model, offsets)
         : null;
     // Of the groups without lag, those that resumed at the end come first.
     const weightOf = (offsets: NonEmpty<Offset>) => (lagSum(offsets) ?? -1) || (resumedAfter(offsets) === null ? 0 : 0.5);
@@ -252,8 +250,8 @@ export class TrafficQuery {
         type: 'group',
         group: first.group.id,
         ...topicMembers(first.topic),
-        assignor: latestAssignor(this.#cluster, first.group, this.#scope.span.end),
-        isUnsubscribed: isUnsubscribed(this.#cluster, offsets.filter(isCommitted), this.#scope.span.end),
+        assignor: latestAssignor(this.#model, first.group, this.#scope.span.end),
+        isUnsubscribed: isUnsubscribed(this.#model, offsets.filter(isCommitted), this.#scope.span.end),
         resumedAfter: resumedAfter(offsets),
         partitions: Math.max(offsets.length, first.topic.partitionCount ?? 0),
         partitionsKnown: offsets.filter(hasLag).length,
@@ -268,9 +266,7 @@ export class TrafficQuery {
       const { value, seen } = isCommitted(offset)
         ? offset.committed
         : { value: offset.latest.startOffset, seen: offset.latest.origin.last };
-      const log = isCommitted(offset)
-        ? offset.log
-        : logsOf(this.#cluster, this.#scope.filteredCounts.offsets.traffic).get(offset.partition);
+      const log = isCommitted(offset) ? offset.log : logsOf(this.#model, this.#scope.filteredCounts.offsets.traffic).get(offset.partition);
       yield {
         type: 'lag',
         group: offset.group.id,

@@ -5,7 +5,7 @@ import { hidesTraffic, totalOf, type Unread, undecryptedConnections } from '../.
 import { unreadTexts } from '../../contract/unread-words.ts';
 import { unreadData } from '../entities/connections.ts';
 import { onlyCapturedSide } from '../inference/coverage.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 
 const ONE_SIDE_TEXTS = {
@@ -23,29 +23,29 @@ function unreadRow(reason: UnseenRow['reason'], unread: readonly Unread[]): Unse
 
 /** The reasons why a result about configs may be incomplete. */
 export function unseenRows(scope: Scope): UnseenRow[] {
-  return [...unreadRows(scope.cluster), ...unconfirmedWriteRows(scope)];
+  return [...unreadRows(scope.model), ...unconfirmedWriteRows(scope)];
 }
 
 /** What is missing from the capture, or could not be read. */
-export function unreadRows(cluster: Cluster): UnseenRow[] {
-  const { record } = cluster.capture;
+export function unreadRows(model: Model): UnseenRow[] {
+  const { record } = model.capture;
   if (record === null || record.packets === 0) return [unseen('no-packets', 0, 'The capture has no packets')];
-  const rows = Array.from(cluster.limits.dropped, ([what, count]) =>
+  const rows = Array.from(model.limits.dropped, ([what, count]) =>
     unseen('limit', count, `A limit was reached, and ${count} ${what} were dropped: narrow the question with --resource or --since`),
   );
-  const unread = unreadData(cluster).filter(hidesTraffic);
+  const unread = unreadData(model).filter(hidesTraffic);
   const encrypted = undecryptedConnections(unread);
   if (encrypted.length > 0) rows.push(unreadRow('encrypted', encrypted));
   else if (record.connections.kafka === 0) rows.push(unseen('no-kafka', 0, 'The capture has no Kafka traffic'));
   const others = unread.filter((each) => each.diagnostic !== 'answer-limited' && !encrypted.includes(each));
-  const onlySide = onlyCapturedSide(cluster);
+  const onlySide = onlyCapturedSide(model);
   if (onlySide !== null) rows.push(unseen('lost', totalOf(others).count, ONE_SIDE_TEXTS[onlySide]));
   else if (others.length > 0) rows.push(unreadRow('lost', others));
   return rows;
 }
 
 export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
-  const writes = scope.cluster.configs.writes();
+  const writes = scope.model.configs.writes();
   const { length } = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.hasRequest(write));
   const explanation = `${many(length, 'config change')} may have taken effect, but no response was seen (see summary --rows alteration)`;
   return length === 0 ? [] : [unseen('lost', length, explanation)];
@@ -53,7 +53,7 @@ export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
 
 /** A `no-configs` row if the capture has Kafka traffic, but no client read or wrote a config that matches the filter. */
 export function noConfigRows(scope: Scope): UnseenRow[] {
-  const { capture, configs } = scope.cluster;
+  const { capture, configs } = scope.model;
   const isChosen = ({ key }: { readonly key: string | null }) => key !== null && scope.hasKey(key);
   for (const resource of configs.resources()) {
     const { type, name, writes, records } = resource;

@@ -38,28 +38,28 @@ export const offers: Reader = {
 
 /** Which brokers and clusters clients are sent to. */
 export const bootstraps: Reader = {
-  ApiVersions({ origin }, cluster) {
-    if (origin.client.isBootstrapped || cluster.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
-    cluster.bootstraps.unfinished.ensure(origin.client, () => newBootstrap(origin, []));
+  ApiVersions({ origin }, model) {
+    if (origin.client.isBootstrapped || model.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
+    model.bootstraps.unfinished.ensure(origin.client, () => newBootstrap(origin, []));
   },
-  Metadata({ origin, request, response }, { bootstraps: model }) {
+  Metadata({ origin, request, response }, { bootstraps: store }) {
     if (response === null) return;
     const { clusterId } = response;
-    if (clusterId) model.clustersAt.seen(origin.server, clusterId, origin);
-    if (clusterId) model.clustersOf.seen(origin.client, clusterId, origin);
-    for (const { host } of response.brokers) model.lookups.advertise(host, origin);
+    if (clusterId) store.clustersAt.seen(origin.server, clusterId, origin);
+    if (clusterId) store.clustersOf.seen(origin.client, clusterId, origin);
+    for (const { host } of response.brokers) store.lookups.advertise(host, origin);
     if (origin.client.isBootstrapped || response.brokers.length === 0) return;
-    const bootstrap = model.unfinished.ensure(origin.client, () => newBootstrap(origin, response.brokers.slice(0, LISTED_ADDRESSES)));
+    const bootstrap = store.unfinished.ensure(origin.client, () => newBootstrap(origin, response.brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.
     if (response.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
     bootstrap.namesTopics ||= Boolean(request?.topics?.length);
     bootstrap.last = origin.last;
   },
-  DescribeConfigs({ origin, response }, cluster) {
+  DescribeConfigs({ origin, response }, model) {
     for (const result of response?.results ?? []) {
       if (result.resourceType === BROKER && result.errorCode === 0 && /^\d+$/.test(result.resourceName))
-        cluster.bootstraps.brokersAt.seen(origin.server, result.resourceName, origin);
+        model.bootstraps.brokersAt.seen(origin.server, result.resourceName, origin);
     }
   },
 };

@@ -5,37 +5,37 @@ import type { ReadExchange, Reader } from './reader.ts';
 
 /** The committed offsets of groups. */
 export const commits: Reader = {
-  OffsetCommit(exchange, cluster, counts = cluster) {
+  OffsetCommit(exchange, model, counts = model) {
     const { origin, request } = exchange;
     const { offsets } = counts;
     if (request === null) return;
     const { groupId, memberId, generationIdOrMemberEpoch: generation = 0 } = request;
-    if (memberId && counts === cluster) cluster.groups.seen(origin, groupId, memberId, generation);
-    const events = accepted(exchange, memberId ? (cluster.groups.member(groupId, memberId, origin.server) ?? null) : null);
+    if (memberId && counts === model) model.groups.seen(origin, groupId, memberId, generation);
+    const events = accepted(exchange, memberId ? (model.groups.member(groupId, memberId, origin.server) ?? null) : null);
     if (generation < 0 && events.length > 0) offsets.committedByNonMember(origin, groupId, events);
     for (const event of events) offsets.committed(event);
   },
-  TxnOffsetCommit(exchange, cluster, { offsets } = cluster) {
+  TxnOffsetCommit(exchange, model, { offsets } = model) {
     const { request } = exchange;
     if (request === null) return;
-    const member = cluster.groups.member(request.groupId, request.memberId ?? '', exchange.origin.server) ?? null;
+    const member = model.groups.member(request.groupId, request.memberId ?? '', exchange.origin.server) ?? null;
     for (const event of accepted(exchange, member)) offsets.committedInTransaction(request, event);
   },
-  DescribeGroups({ origin, request }, cluster, { offsets } = cluster) {
+  DescribeGroups({ origin, request }, model, { offsets } = model) {
     for (const group of request?.groups ?? []) offsets.described(origin, group);
   },
-  ConsumerGroupDescribe({ origin, request }, cluster, { offsets } = cluster) {
+  ConsumerGroupDescribe({ origin, request }, model, { offsets } = model) {
     for (const group of request?.groupIds ?? []) offsets.described(origin, group);
   },
-  EndTxn({ origin, request, response }, cluster, { offsets } = cluster) {
+  EndTxn({ origin, request, response }, model, { offsets } = model) {
     if (request !== null && response?.errorCode === 0) offsets.transactionEnded(request.producerId, request.committed, origin);
   },
   // In a capture at the group coordinator, this is the only evidence that a transaction has ended.
-  WriteTxnMarkers({ origin, request, response }, cluster, { offsets } = cluster) {
+  WriteTxnMarkers({ origin, request, response }, model, { offsets } = model) {
     if (request === null || response === null) return;
     for (const { producerId, transactionResult } of request.markers) offsets.transactionEnded(producerId, transactionResult, origin);
   },
-  OffsetFetch(exchange, cluster, { offsets } = cluster) {
+  OffsetFetch(exchange, model, { offsets } = model) {
     for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.listed(fetched);
   },
 };

@@ -19,7 +19,7 @@ import { WireMemo } from '../../protocol/decode/wire-memo.ts';
 import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
 import { isMisplaced } from '../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, configOperations, TOPIC, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { batchesOf } from './partitions.ts';
 import { forwardedTo, type Read, type Reader } from './reader.ts';
 
@@ -35,7 +35,7 @@ const NO_KEYS: readonly string[] = [];
 /** Reads DescribeConfigs responses. Identical responses are merged, unless `mayMerge` says that a query needs to distinguish them. */
 export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPosition) => boolean = () => true): Reader {
   return {
-    DescribeConfigs({ origin, request, response, decoded }, cluster) {
+    DescribeConfigs({ origin, request, response, decoded }, model) {
       if (request === null || response === null || decoded.status !== 'complete') return;
       const byKeys = indexed(
         request.resources.filter(({ configurationKeys }) => configurationKeys?.length),
@@ -45,8 +45,8 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
       for (const result of response.results) {
         const resource = resourceOf(result);
         if (result.errorCode !== 0) continue;
-        cluster.configs.setCurrentResource(resource, origin);
-        const configs = configSetOf(result, resource, decoded.response as Decoded, cluster.configs.sets);
+        model.configs.setCurrentResource(resource, origin);
+        const configs = configSetOf(result, resource, decoded.response as Decoded, model.configs.sets);
         if (configs === null) continue;
         // Brokers up to 2.3 return no configs for an empty list of keys. Only the cluster-wide defaults can really be empty.
         const isNone = () =>
@@ -57,7 +57,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         const [asked, again] = (byKeys.size > 0 && byKeys.get(idOf(result))) || [];
         const isAbsent = (key: string) => !configs.get(key) && (resource.type === BROKER || isMisplaced(resource.type, key));
         const absentKeys = asked && !again ? (asked.configurationKeys ?? []).filter(isAbsent) : NO_KEYS;
-        cluster.configs.described(resource, { configs, isComplete, absentKeys }, origin, mayExtend);
+        model.configs.described(resource, { configs, isComplete, absentKeys }, origin, mayExtend);
       }
     },
   };
@@ -70,41 +70,41 @@ export function writtenConfigs(): Reader {
   return {
     ...requests,
     Envelope: forwardedTo(requests),
-    metadataLog({ origin, request, responseOutline, decoded }, cluster) {
+    metadataLog({ origin, request, responseOutline, decoded }, model) {
       const { response, context, exchange } = decoded;
       if (response === null || context === null || !exchange.response?.last) return;
       const clusterId = request?.clusterId ?? null;
       // The metadata log is one partition of one topic.
       const partition = response.error === null ? responseOutline?.topics[0]?.partitions[0] : undefined;
       const batches = partition && batchesOf(decoded, 'response', partition);
-      if (batches?.bytes && batches.problem === null) cluster.configs.fetchedLog(batches, clusterId, origin);
+      if (batches?.bytes && batches.problem === null) model.configs.fetchedLog(batches, clusterId, origin);
       for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
         const millis = Number(timestamp);
         const at = { ...origin.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
         const record = { key, value, isOfCreation, offset: origin.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
         // A starting broker fetches the TopicRecords of all topics. One matters only as the end of a topic that is known.
-        if (key === null && isOfCreation && (record.offset === null || !cluster.configs.get(TOPIC, resource.name))) continue;
-        cluster.configs.setCurrentResource(resource, origin);
-        if (clusterId) cluster.brokers.noteClusterOf(origin.server, clusterId);
-        cluster.configs.logged(resource, record, clusterId, origin);
+        if (key === null && isOfCreation && (record.offset === null || !model.configs.get(TOPIC, resource.name))) continue;
+        model.configs.setCurrentResource(resource, origin);
+        if (clusterId) model.brokers.noteClusterOf(origin.server, clusterId);
+        model.configs.logged(resource, record, clusterId, origin);
       }
     },
   };
 }
 
-const readDeletion: Read<'DeleteTopics'> = ({ origin, response, decoded }, cluster) => {
+const readDeletion: Read<'DeleteTopics'> = ({ origin, response, decoded }, model) => {
   for (const { name, topicId, errorCode } of response?.responses ?? []) {
     if (errorCode !== 0) continue;
-    const resource = { type: TOPIC, name: name ?? cluster.topics.name(topicId ?? '') };
-    cluster.configs.setCurrentResource(resource, origin);
+    const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
+    model.configs.setCurrentResource(resource, origin);
     const asked = { validateOnly: false, resource, edits: [], created: null, layout: null, errorCode, errorMessage: null };
-    cluster.configs.written(writeOf(origin, decoded, cluster, asked));
+    model.configs.written(writeOf(origin, decoded, model, asked));
   }
 };
 
 type Asked = Pick<ConfigWrite, 'validateOnly' | 'resource' | 'edits' | 'created' | 'layout' | 'errorCode' | 'errorMessage'>;
 
-function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { brokers }: Cluster, asked: Asked): ConfigWrite {
+function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { brokers }: Model, asked: Asked): ConfigWrite {
   const { client, endpoint, principal, server, apiKey, first, last, responseState } = origin;
   const { apiVersion, correlationId } = forwarded ?? exchange;
   const { validateOnly, resource, edits, created, layout, errorCode, errorMessage } = asked;
@@ -121,7 +121,7 @@ function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { bro
 
 /** Reads a request that writes configs. A truncated message is read as far as it was decoded. */
 function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'> {
-  return ({ origin, decoded }, cluster) => {
+  return ({ origin, decoded }, model) => {
     const { request, response } = decoded.forwarded ?? decoded;
     if (request === null) return;
     const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(request);
@@ -134,10 +134,10 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
     for (const written of (resources ?? topics ?? []) as Written[]) {
       const resource = resourceOf(written);
       if ((written.resourceName ?? written.name) === undefined) continue;
-      cluster.configs.setCurrentResource(resource, origin);
+      model.configs.setCurrentResource(resource, origin);
       const result = results.get(idOf(written))?.pop();
       const hasConfigs = response?.error === null && result?.configs?.length;
-      const created = hasConfigs ? configSetOf(result as Result, resource, response, cluster.configs.sets) : null;
+      const created = hasConfigs ? configSetOf(result as Result, resource, response, model.configs.sets) : null;
       const edits = (written.configs ?? [])
         .filter(({ value }) => value !== undefined)
         .map(({ name: key = '', configOperation, value = null }) => ({
@@ -147,9 +147,7 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
         }));
       if (topics !== undefined) layout = layoutOf(written, result, layout);
       const [errorCode, errorMessage] = [result?.errorCode ?? null, result?.errorMessage || null];
-      cluster.configs.written(
-        writeOf(origin, decoded, cluster, { validateOnly, resource, edits, created, layout, errorCode, errorMessage }),
-      );
+      model.configs.written(writeOf(origin, decoded, model, { validateOnly, resource, edits, created, layout, errorCode, errorMessage }));
     }
   };
 }

@@ -3,7 +3,7 @@ import type { Reader } from './reader.ts';
 
 /** Times each follower from a response with uncommitted records to its next Fetch on that connection. Must come before `fetches`. */
 export const confirmations: Reader = {
-  Fetch({ origin, decoded, session, requestOutline }, cluster) {
+  Fetch({ origin, decoded, session, requestOutline }, model) {
     const nodeId = requestOutline?.replicaId ?? -1;
     const { replicationLink, unconfirmedSince, transitTime } = session;
     session.unconfirmedSince = null;
@@ -11,17 +11,17 @@ export const confirmations: Reader = {
     if (replicationLink !== null && unconfirmedSince !== null) {
       const beyondCaptureMillis = transitTime === null ? 0 : transitTime.betweenTapsMillis + transitTime.toServerMillis;
       const millis = elapsed(unconfirmedSince, origin.first) + beyondCaptureMillis;
-      cluster.confirmations.confirmed(replicationLink, unconfirmedSince, origin.first, millis);
+      model.confirmations.confirmed(replicationLink, unconfirmedSince, origin.first, millis);
     }
   },
 
   partitions: {
     // The high watermark is the lowest log end offset in the ISR (`Partition.maybeIncrementLeaderHW`). So a follower that gets records from
     // below it is not in the ISR, and no write waits for it.
-    fetched({ origin, batches, highWatermark }, { decoded, session, requestOutline }, cluster) {
+    fetched({ origin, batches, highWatermark }, { decoded, session, requestOutline }, model) {
       const nodeId = requestOutline?.replicaId ?? -1;
       if (nodeId < 0 || batches.bytes === 0 || highWatermark < 0 || batches.firstOffset < highWatermark) return;
-      session.replicationLink ??= cluster.confirmations.linkOf(nodeId, origin);
+      session.replicationLink ??= model.confirmations.linkOf(nodeId, origin);
       session.unconfirmedSince = decoded.exchange.response?.first ?? null;
     },
   },

@@ -3,9 +3,9 @@ import { copyPosition } from '../../pipeline/capture/packet.ts';
 import { type Call, isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../../protocol/decode/allowed-wait.ts';
 import { apiFacts, apiKeysOf, PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { AllowedWait } from '../model/connections.ts';
 import { QUICK_MILLIS } from '../model/connections.ts';
+import type { Model } from '../model/model.ts';
 import { PathMeter } from '../model/network.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 import type { Session } from './session.ts';
@@ -33,20 +33,20 @@ const replicatedApis = apiKeysOf(
 export const connections: Reader = {
   gap: openHole,
 
-  call(call, session, cluster) {
-    noteCoverage(call, session, cluster);
+  call(call, session, model) {
+    noteCoverage(call, session, model);
     const { connection, apiKey, response, responseState } = call;
     if (response !== null) {
       session.answeredAt = response.last ?? response.first;
       session.unanswered = null;
-      const server = cluster.servers.responded(session.server, apiKey, response.first);
+      const server = model.servers.responded(session.server, apiKey, response.first);
       server.isPlaintext ||= connection.tls === undefined;
       server.servesWithoutLogin ||= session.isServed && session.hasNoLogin;
-    } else if (wasLeftWaiting(responseState)) noteUnanswered(call, session, cluster);
-    else if (responseState === 'not-captured') cluster.servers.ensure(session.server);
+    } else if (wasLeftWaiting(responseState)) noteUnanswered(call, session, model);
+    else if (responseState === 'not-captured') model.servers.ensure(session.server);
   },
 
-  every(exchange, cluster) {
+  every(exchange, model) {
     const { origin, session } = exchange;
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
@@ -58,11 +58,11 @@ export const connections: Reader = {
       session.hole.to = response.first;
       session.hole = null;
     }
-    if (request.streamOffset < session.answeredOffset && !session.hasGap) cluster.connections.overtaken.push({ origin, correlationId });
+    if (request.streamOffset < session.answeredOffset && !session.hasGap) model.connections.overtaken.push({ origin, correlationId });
     session.answeredOffset = request.streamOffset;
     if (response.size >= LARGE_BYTES) {
       const { maxBytes = null } = (exchange.requestOutline ?? exchange.request ?? {}) as { maxBytes?: number | null };
-      cluster.connections.closeTriggers.set(connection.stream, {
+      model.connections.closeTriggers.set(connection.stream, {
         kind: 'large-response',
         origin,
         at: response.first,
@@ -73,48 +73,48 @@ export const connections: Reader = {
     }
     // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding begins at one.
     if ((origin.apiKey !== PRODUCE || exchange.decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS) {
-      cluster.connections.requestOfSlowResponse.set(origin.last, origin.first);
-      if (response.first !== origin.last) cluster.connections.requestOfSlowResponse.set(response.first, origin.first);
+      model.connections.requestOfSlowResponse.set(origin.last, origin.first);
+      if (response.first !== origin.last) model.connections.requestOfSlowResponse.set(response.first, origin.first);
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;
     const { allowedMillis, needsIsr } = allowedWaitOf(origin.apiKey, exchange);
     const until = response.last ?? response.first;
-    if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr, until });
+    if (millis - allowedMillis >= LATE_MILLIS) model.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr, until });
   },
 
-  Produce({ origin, requestOutline: request, session, decoded }, cluster) {
+  Produce({ origin, requestOutline: request, session, decoded }, model) {
     if (request?.acks !== 0) return;
     const topics = request.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
     const bytes = decoded.exchange.request.size;
     const { unacknowledgedProduces: earlier, largestUnacknowledgedBytes: earlierBytes } = session;
-    cluster.connections.closeTriggers.set(session.connection.stream, { kind: 'acks-0', origin, topics, bytes, earlier, earlierBytes });
+    model.connections.closeTriggers.set(session.connection.stream, { kind: 'acks-0', origin, topics, bytes, earlier, earlierBytes });
     session.unacknowledgedProduces++;
     session.largestUnacknowledgedBytes = Math.max(earlierBytes, bytes);
   },
 
-  watch(watched, cluster) {
-    cluster.connections.watched = watched;
-    watched.openMeter = () => new PathMeter(cluster.network.resolution);
+  watch(watched, model) {
+    model.connections.watched = watched;
+    watched.openMeter = () => new PathMeter(model.network.resolution);
   },
-  notKafka({ client, server }, protocol, at, cluster) {
-    cluster.connections.foreign.push({ client, server, protocol, at: copyPosition(at) });
+  notKafka({ client, server }, protocol, at, model) {
+    model.connections.foreign.push({ client, server, protocol, at: copyPosition(at) });
   },
-  tls(facts, cluster) {
-    cluster.connections.tlsEnded(facts);
+  tls(facts, model) {
+    model.connections.tlsEnded(facts);
   },
 };
 
-function openHole(session: Session, { connections: { holes } }: Cluster): void {
+function openHole(session: Session, { connections: { holes } }: Model): void {
   session.hole ??= holes.open(session.connection.client, session.server, session.answeredAt ?? session.connection.opened ?? null);
 }
 
-function noteCoverage({ first, reason }: Call, session: Session, cluster: Cluster): void {
-  const spans = cluster.connections.captureSpans;
+function noteCoverage({ first, reason }: Call, session: Session, model: Model): void {
+  const spans = model.connections.captureSpans;
   const span = spans[first.capture];
   if (span === undefined) spans[first.capture] = { first, last: first };
   else if (first.number > span.last.number) span.last = first;
-  if (reason === 'no-server-packets') openHole(session, cluster);
+  if (reason === 'no-server-packets') openHole(session, model);
 }
 
 function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
@@ -123,13 +123,13 @@ function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWa
   return { allowedMillis: allowedWaitMillis(apiKey, request), needsIsr: outline ? outline.acks === -1 : replicatedApis.has(apiKey) };
 }
 
-function noteUnanswered(call: Call, session: Session, cluster: Cluster): void {
+function noteUnanswered(call: Call, session: Session, model: Model): void {
   const { apiKey, apiVersion, first, reason } = call;
-  const origin = session.origin(cluster.clients, call, first);
-  const { offer } = cluster.servers.ensure(session.server);
+  const origin = session.origin(model.clients, call, first);
+  const { offer } = model.servers.ensure(session.server);
   const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
   const isUnsupported = apiVersion < min || apiVersion > max;
-  if (isUnsupported && isClosed(reason)) cluster.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
+  if (isUnsupported && isClosed(reason)) model.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
   const { login, answeredAt, isUnnegotiated, unanswered: before } = session;
   const isExpired = login !== null && elapsed(login.at, first) >= login.lifetimeMillis;
   const isMissing = session.hasNoLogin && !session.isServed && !preLoginApis.has(apiKey);
@@ -147,5 +147,5 @@ function noteUnanswered(call: Call, session: Session, cluster: Cluster): void {
     behind: before?.behind ?? before,
     login: isExpired ? 'expired' : isMissing ? 'missing' : isLifetimeUnknown ? 'lifetime-unknown' : null,
   };
-  cluster.connections.unanswered.push(session.unanswered);
+  model.connections.unanswered.push(session.unanswered);
 }

@@ -13,16 +13,16 @@ const errors: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN',
 
 /** Records which DNS lookups succeed and fail. The rules compare them with the names that brokers advertise. */
 export const lookups: Reader = {
-  dnsResponse(message, host, at, { bootstraps: { lookups: model } }) {
+  dnsResponse(message, host, at, { bootstraps: { lookups: store } }) {
     const flags = message.length > HEADER_BYTES ? uint16(message, FLAGS_OFFSET) : 0;
     if ((flags & IS_RESPONSE) === 0) return;
     const error = errors[flags & RCODE];
     if (error === undefined && uint16(message, ANSWER_COUNT_OFFSET) === 0) return;
     const question = questionOf(message);
     if (question === null) return;
-    if (error === undefined) model.resolved(host, question.name, copyPosition(at));
+    if (error === undefined) store.resolved(host, question.name, copyPosition(at));
     // Some servers fail the AAAA query for a name that has an IPv4 address (RFC 4074).
-    else if (question.type === TYPE_A) model.failed(host, question.name, error, copyPosition(at));
+    else if (question.type === TYPE_A) store.failed(host, question.name, error, copyPosition(at));
   },
 };
 

@@ -11,9 +11,9 @@ import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../protocol/schema/api-k
 import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-codes.ts';
 import { errorFacts, isRoutineError } from '../../protocol/schema/error-table.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { CountingStores } from '../model/counts.ts';
 import { type ErrorDetails, THROTTLED } from '../model/errors.ts';
+import type { Model } from '../model/model.ts';
 import { batchesOf } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
@@ -44,7 +44,7 @@ type AnyRequest = Partial<
 
 /** Errors, throttles, and the successes that end them, in responses of all APIs and sizes. */
 export const errors: Reader = {
-  every(exchange, cluster, counts = cluster) {
+  every(exchange, model, counts = model) {
     const { origin, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;
@@ -55,11 +55,11 @@ export const errors: Reader = {
     const mayRecover =
       counts.errors.isFailing(origin) ||
       (origin.apiKey === PRODUCE && counts.errors.mayRepeatSize(origin, decoded.exchange.request?.size ?? 0));
-    if (hasError || mayRecover) readResults(exchange, response, hasError, cluster, counts);
+    if (hasError || mayRecover) readResults(exchange, response, hasError, model, counts);
   },
 };
 
-function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster, counts: CountingStores): void {
+function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, model: Model, counts: CountingStores): void {
   const { results } = mentionsOf(response);
   const { origin, request } = exchange;
   const failed = results.filter(({ code }) => code !== 0);
@@ -71,7 +71,7 @@ function readResults(exchange: ReadExchange, response: Decoded, hasError: boolea
     const [{ resource, partition }, key] = [result, keyOf(result)];
     if (!failedKeys.has(key)) counts.errors.succeeded(origin, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
   }
-  if (hasError) readErrors(exchange, response, failed, batches, cluster, counts);
+  if (hasError) readErrors(exchange, response, failed, batches, model, counts);
 }
 
 function keyOf({ partition, resource }: Result) {
@@ -91,7 +91,7 @@ function readErrors(
   response: Decoded,
   results: readonly Result[],
   batches: ReturnType<typeof producedBatches> | null,
-  cluster: Cluster,
+  model: Model,
   counts: CountingStores,
 ): void {
   const { origin, decoded } = exchange;
@@ -102,7 +102,7 @@ function readErrors(
   let isFirst = true;
   for (const alike of indexed(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
-    if (redirects.has(code) && counts === cluster) cluster.servers.redirected(origin);
+    if (redirects.has(code) && counts === model) model.servers.redirected(origin);
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
       counts.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (isRoutineError(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;

@@ -1,7 +1,7 @@
 import { firstError } from '../../protocol/decode/first-error.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Api, Read, ReadExchange, Reader } from './reader.ts';
 
 /** INVALID_PRODUCER_EPOCH and PRODUCER_FENCED. */
@@ -22,7 +22,7 @@ export const exclusiveIds: Reader = {
   AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
   TxnOffsetCommit: uses<'TxnOffsetCommit'>(byProducer),
   EndTxn: readEndTxn,
-  Produce: (exchange, cluster) => exchange.requestOutline?.transactionalId && inTransaction(exchange, cluster),
+  Produce: (exchange, model) => exchange.requestOutline?.transactionalId && inTransaction(exchange, model),
   JoinGroup: uses<'JoinGroup'>(byMember, inGroup),
   SyncGroup: uses<'SyncGroup'>(byMember, inGroup),
   Heartbeat: uses<'Heartbeat'>(byMember, inGroup),
@@ -34,26 +34,26 @@ export const exclusiveIds: Reader = {
  * A job that is restored from a checkpoint commits the transactions of its previous run, with that run's producer id and epoch. If the
  * coordinator refuses that, the two runs are not rivals.
  */
-function readEndTxn(exchange: ReadExchange<'EndTxn'>, cluster: Cluster): void {
+function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
   const { origin, request, response } = exchange;
   const errorCode = response?.errorCode ?? 0;
-  const transaction = request && fencesProducer(errorCode) ? cluster.transactions.namedBy(origin, request) : undefined;
+  const transaction = request && fencesProducer(errorCode) ? model.transactions.namedBy(origin, request) : undefined;
   if (request?.committed && transaction?.outcome === 'committed')
-    cluster.exclusiveIds.repeatedCommits.set(origin, { origin, errorCode, transaction });
-  else if (transaction === undefined || transaction.client === origin.client) endsTransaction(exchange, cluster);
+    model.exclusiveIds.repeatedCommits.set(origin, { origin, errorCode, transaction });
+  else if (transaction === undefined || transaction.client === origin.client) endsTransaction(exchange, model);
 }
 
 function uses<Name extends Api>(
   idOf: (request: Bodies[`${Name}Request`]) => string | null | undefined,
   groupOf?: (request: Bodies[`${Name}Request`]) => string,
 ): Read<Name> {
-  return ({ origin, request, response, decoded }, cluster) => {
+  return ({ origin, request, response, decoded }, model) => {
     const id = request && idOf(request);
     if (!id || response === null || decoded.response === null) return;
     const used = { id, group: groupOf?.(request) ?? null };
     const error = firstError(decoded.response, groupOf ? fencesMember : fencesProducer);
-    if (error !== NO_ENTRY && !groupOf && cluster.transactions.isRefusedAfterTimeout(origin, id)) return;
-    if (error !== NO_ENTRY) cluster.exclusiveIds.fenced(origin, used, auxAt(decoded.response, error));
-    else if ('errorCode' in response && response.errorCode === 0) cluster.exclusiveIds.held(origin, used);
+    if (error !== NO_ENTRY && !groupOf && model.transactions.isRefusedAfterTimeout(origin, id)) return;
+    if (error !== NO_ENTRY) model.exclusiveIds.fenced(origin, used, auxAt(decoded.response, error));
+    else if ('errorCode' in response && response.errorCode === 0) model.exclusiveIds.held(origin, used);
   };
 }

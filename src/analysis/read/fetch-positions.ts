@@ -1,6 +1,6 @@
 import { isLibrdkafka } from '../../contract/profile-settings.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Fetcher } from '../model/fetchers.ts';
+import type { Model } from '../model/model.ts';
 import type { ReadExchange } from './reader.ts';
 
 /** `IsolationLevel.READ_COMMITTED` */
@@ -9,7 +9,7 @@ export const READ_COMMITTED = 1;
 /** Reads the session of a Fetch. Returns the fetcher, or null for a follower and for an incomplete exchange. */
 export function readFetcher(
   { origin, decoded, session, requestOutline: request, responseOutline }: ReadExchange<'Fetch'>,
-  { fetchers }: Cluster,
+  { fetchers }: Model,
   isConsumer: boolean,
 ): Fetcher | null {
   // A request without a response is reported late, and out of order.

@@ -4,9 +4,9 @@ import { headersAt } from '../../protocol/decode/records/batch-headers.ts';
 import { skippedBatchesOf } from '../../protocol/decode/records/skipped-batches.ts';
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { isSampled } from '../model/batch-names.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Fetcher } from '../model/fetchers.ts';
+import type { Model } from '../model/model.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Fetched, Role } from '../model/traffic-events.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
@@ -24,9 +24,9 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
  * that changed (KIP-227).
  */
 export const fetches: Reader = {
-  Fetch: (exchange, cluster, _counts, others) => readFetch(exchange, cluster, cluster, true, others),
+  Fetch: (exchange, model, _counts, others) => readFetch(exchange, model, model, true, others),
 
-  ShareFetch({ origin, request, decoded, responseOutline: response }, cluster, { traffic } = cluster) {
+  ShareFetch({ origin, request, decoded, responseOutline: response }, model, { traffic } = model) {
     const flowOf = (topic: string) => {
       const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
       if (flow !== null) flow.shareGroup = request?.groupId ?? flow.shareGroup;
@@ -53,7 +53,7 @@ export const fetches: Reader = {
     }
   },
 
-  ListOffsets({ origin, request, response }, cluster, counts = cluster) {
+  ListOffsets({ origin, request, response }, model, counts = model) {
     if (request?.replicaId !== CONSUMER || response === null) return;
     const asked = new ByPartition<number>();
     for (const { name, partitions } of request.topics) for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
@@ -61,18 +61,18 @@ export const fetches: Reader = {
     for (const { name: topic, partitions } of response.topics) {
       for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
         const timestamp = errorCode === 0 ? asked.get(topic, partition) : undefined;
-        if (timestamp === EARLIEST && counts === cluster) cluster.fetchers.listedStart(origin.client, partition, offset);
+        if (timestamp === EARLIEST && counts === model) model.fetchers.listedStart(origin.client, partition, offset);
         if (timestamp === EARLIEST) counts.traffic.watermarks({ origin, topic, partition, ...NO_WATERMARKS, logStartOffset: offset });
         if (timestamp !== LATEST) continue;
-        if (counts === cluster) cluster.groupStarts.listedEnd({ origin, topic, partition }, offset);
+        if (counts === model) model.groupStarts.listedEnd({ origin, topic, partition }, offset);
         const [highWatermark, lastStableOffset] = isStable ? [-1, offset] : [offset, -1];
         counts.traffic.watermarks({ origin, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
       }
     }
   },
 
-  OffsetForLeaderEpoch({ origin, request, response }, cluster, counts = cluster) {
-    if (request === null || response === null || counts !== cluster) return;
+  OffsetForLeaderEpoch({ origin, request, response }, model, counts = model) {
+    if (request === null || response === null || counts !== model) return;
     const { replicaId = CONSUMER } = request;
     const currentEpochs = new ByPartition<number | undefined>();
     for (const { topic, partitions } of request.topics)
@@ -83,12 +83,12 @@ export const fetches: Reader = {
         const [currentEpoch, followerEnd] = [currentEpochs.get(topic, partition) ?? -1, Number.POSITIVE_INFINITY];
         // For its current epoch, a leader returns the log end of that moment (`LeaderEpochFileCache.endOffsetFor`).
         if (epoch >= 0 && epoch === currentEpoch) continue;
-        cluster.losses.epochEnded({ origin, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd });
+        model.losses.epochEnded({ origin, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd });
       }
     }
   },
 
-  DeleteRecords({ origin, response }, cluster, { traffic } = cluster) {
+  DeleteRecords({ origin, response }, model, { traffic } = model) {
     for (const { name: topic, partitions } of response?.topics ?? [])
       for (const { partitionIndex: partition, errorCode, lowWatermark } of partitions)
         if (errorCode === 0) traffic.watermarks({ origin, topic, partition, ...NO_WATERMARKS, logStartOffset: lowWatermark });
@@ -98,12 +98,12 @@ export const fetches: Reader = {
 /** Like {@link fetches}, but without the positions of consumers, which only rules need. */
 export const fetchedVolumes: Reader = {
   ...fetches,
-  Fetch: (exchange, cluster, counts = cluster) => readFetch(exchange, cluster, counts, false),
+  Fetch: (exchange, model, counts = model) => readFetch(exchange, model, counts, false),
 };
 
 function readFetch(
   exchange: ReadExchange<'Fetch'>,
-  cluster: Cluster,
+  model: Model,
   counts: CountingStores,
   withPositions: boolean,
   others?: PartitionReader,
@@ -112,7 +112,7 @@ function readFetch(
   const { traffic } = counts;
   if (request === null || decoded.isOfMetadataLog) return;
   const role = roleOf(request, Boolean(decoded.request?.error));
-  const fetcher = withPositions ? readFetcher(exchange, cluster, role === 'consumer') : null;
+  const fetcher = withPositions ? readFetcher(exchange, model, role === 'consumer') : null;
   const latency = latencyNanos(decoded);
   for (let i = 0; i < request.topics.length; i++) {
     const { topic, isId, partitions } = request.topics[i] as TopicOutline;
@@ -120,8 +120,8 @@ function readFetch(
     if (flow && response?.errorCode && response.topics.length === 0) traffic.failed(flow, response.errorCode);
     for (let k = 0; role !== 'follower' && k < partitions.length; k++) {
       const { partition, offset } = partitions[k] as PartitionOutline;
-      if (fetcher !== null) cluster.fetchers.position(fetcher, topic, partition)?.requested(offset);
-      others?.requested?.({ origin, topic, isId, partition, offset }, exchange, cluster);
+      if (fetcher !== null) model.fetchers.position(fetcher, topic, partition)?.requested(offset);
+      others?.requested?.({ origin, topic, isId, partition, offset }, exchange, model);
     }
   }
   if (fetcher !== null && request.forgotten.length > 0) forgetPartitions(fetcher, request.forgotten);
@@ -135,7 +135,7 @@ function readFetch(
       const { partition, errorCode, highWatermark, lastStableOffset, logStartOffset, records: recordsEntry } = data;
       if (errorCode === null) continue;
       const batches = batchesOf(decoded, 'response', data);
-      const position = flow && fetcher ? cluster.fetchers.position(fetcher, topic, partition) : null;
+      const position = flow && fetcher ? model.fetchers.position(fetcher, topic, partition) : null;
       const event = {
         origin,
         topic,
@@ -149,9 +149,9 @@ function readFetch(
         recordsEntry,
         position,
       };
-      if (flow) countFetched(exchange, cluster, counts, data, flow, event);
-      if (flow && fetcher) cluster.fetchers.fetched(fetcher, position, event);
-      others?.fetched?.(event, exchange, cluster);
+      if (flow) countFetched(exchange, model, counts, data, flow, event);
+      if (flow && fetcher) model.fetchers.fetched(fetcher, position, event);
+      others?.fetched?.(event, exchange, model);
     }
   }
   fetcher?.ended();
@@ -165,7 +165,7 @@ function roleOf({ replicaId }: Outline, isTruncated: boolean): Role | null {
 
 function countFetched(
   exchange: ReadExchange<'Fetch'>,
-  cluster: Cluster,
+  model: Model,
   counts: CountingStores,
   data: PartitionOutline,
   flow: Flow,
@@ -174,10 +174,10 @@ function countFetched(
   const { batches } = event;
   reportProblem(exchange.decoded, 'response', event.partition, batches);
   const log = counts.traffic.fetched(flow, event);
-  if (log !== null && counts === cluster && (batches.bytes > 0 || data.offset >= 0)) readLosses(exchange, cluster, data, log, event);
-  if (counts === cluster && batches.count > 0 && isSampled(flow.batches, batches.checksum))
-    cluster.topics.batchNames.seen(event, event.isId, batches.firstOffset, batches.checksum);
-  if (flow.role === 'consumer' && batches.bytes > 0) readSkipped(exchange, cluster, counts, data, flow, event);
+  if (log !== null && counts === model && (batches.bytes > 0 || data.offset >= 0)) readLosses(exchange, model, data, log, event);
+  if (counts === model && batches.count > 0 && isSampled(flow.batches, batches.checksum))
+    model.topics.batchNames.seen(event, event.isId, batches.firstOffset, batches.checksum);
+  if (flow.role === 'consumer' && batches.bytes > 0) readSkipped(exchange, model, counts, data, flow, event);
 }
 
 function forgetPartitions(fetcher: Fetcher, forgotten: readonly TopicOutline[]): void {
@@ -185,7 +185,7 @@ function forgetPartitions(fetcher: Fetcher, forgotten: readonly TopicOutline[]):
     for (const { partition } of partitions) fetcher.position(topic, partition)?.forgotten(fetcher.run);
 }
 
-function readLosses(exchange: ReadExchange<'Fetch'>, { losses }: Cluster, data: PartitionOutline, log: PartitionLog, event: Fetched): void {
+function readLosses(exchange: ReadExchange<'Fetch'>, { losses }: Model, data: PartitionOutline, log: PartitionLog, event: Fetched): void {
   const { decoded, requestOutline } = exchange;
   const replicaId = requestOutline?.replicaId ?? CONSUMER;
   if (data.offset >= 0 && replicaId >= 0) {
@@ -214,7 +214,7 @@ function followerPositions(exchange: ReadExchange<'Fetch'>): ByPartition<Followe
 
 function readSkipped(
   { decoded, requestOutline }: ReadExchange<'Fetch'>,
-  cluster: Cluster,
+  model: Model,
   counts: CountingStores,
   data: PartitionOutline,
   flow: Flow,
@@ -231,5 +231,5 @@ function readSkipped(
   if (skippedFromOffset >= 0) counts.traffic.skipped(event, skippedFromOffset);
   for (const { offset } of markers) counts.traffic.markerFetched(event, offset);
   if (abortedRecords > 0) flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
-  if (counts === cluster) for (const marker of markers) cluster.transactions.markerFetched(event, marker);
+  if (counts === model) for (const marker of markers) model.transactions.markerFetched(event, marker);
 }

@@ -1,8 +1,8 @@
 import { crc32c } from '../../base/wire/crc32c.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { type Bodies, entryOf } from '../../protocol/decode/views.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { DescribedMember } from '../model/group-descriptions.ts';
+import type { Model } from '../model/model.ts';
 import { assignmentIn, embedded } from './groups.ts';
 import { partitionsOfTasks, subtopologyOf } from './heartbeats.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -12,25 +12,24 @@ type Described<Api extends DescribeApi> = Bodies[`${Api}Response`]['groups'][num
 
 /** The members that coordinators list for admin tools and lag exporters. */
 export const groupDescriptions: Reader = {
-  DescribeGroups(exchange, cluster) {
-    for (const group of exchange.response?.groups ?? []) readGroup(exchange, cluster, group, () => classicMembers(group));
+  DescribeGroups(exchange, model) {
+    for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => classicMembers(group));
   },
   ConsumerGroupDescribe: readSubscribers,
   ShareGroupDescribe: readSubscribers,
-  StreamsGroupDescribe(exchange, cluster) {
-    for (const group of exchange.response?.groups ?? [])
-      readGroup(exchange, cluster, group, () => streamsMembers(exchange, cluster, group));
+  StreamsGroupDescribe(exchange, model) {
+    for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => streamsMembers(exchange, model, group));
   },
 };
 
-function readSubscribers(exchange: ReadExchange<'ConsumerGroupDescribe' | 'ShareGroupDescribe'>, cluster: Cluster): void {
-  for (const group of exchange.response?.groups ?? []) readGroup(exchange, cluster, group, () => subscribers(group));
+function readSubscribers(exchange: ReadExchange<'ConsumerGroupDescribe' | 'ShareGroupDescribe'>, model: Model): void {
+  for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => subscribers(group));
 }
 
 /** A lag exporter describes all groups every few seconds, so the members are read only if the group's bytes have changed. */
 function readGroup(
   { origin, decoded }: ReadExchange<DescribeApi>,
-  { groupDescriptions: descriptions }: Cluster,
+  { groupDescriptions: descriptions }: Model,
   group: Described<DescribeApi>,
   readMembers: () => DescribedMember[],
 ): void {
@@ -74,13 +73,9 @@ function subscribers({ members }: Described<'ConsumerGroupDescribe' | 'ShareGrou
 }
 
 /** All members of a Streams group read the sources of its topology. */
-function streamsMembers(
-  { origin }: ReadExchange<DescribeApi>,
-  cluster: Cluster,
-  group: Described<'StreamsGroupDescribe'>,
-): DescribedMember[] {
+function streamsMembers({ origin }: ReadExchange<DescribeApi>, model: Model, group: Described<'StreamsGroupDescribe'>): DescribedMember[] {
   const { groupId } = group;
-  const { topologies } = cluster.groups;
+  const { topologies } = model.groups;
   const topology = group.topology?.subtopologies?.map(subtopologyOf);
   // Only heartbeats have the patterns of a topology.
   const hasPatterns = topologies.get(origin.server, groupId)?.some(({ patterns }) => patterns.length > 0);
@@ -89,7 +84,7 @@ function streamsMembers(
   return group.members.map((member) => ({
     ...identityOf(member, member.instanceId),
     topics,
-    assignment: partitionsOfTasks(cluster, origin, groupId, member.assignment.activeTasks),
+    assignment: partitionsOfTasks(model, origin, groupId, member.assignment.activeTasks),
   }));
 }
 

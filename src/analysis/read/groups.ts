@@ -2,9 +2,9 @@ import { elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import { ConsumerProtocol } from '../../protocol/decode/records/internal-records.ts';
 import { viewOf } from '../../protocol/decode/views.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
+import type { Model } from '../model/model.ts';
 import { type Assignment, PENDING } from '../model/participants.ts';
 import { fetchedOffsets, topicOf } from './commits.ts';
 import { heartbeats } from './heartbeats.ts';
@@ -42,7 +42,7 @@ export const groupMembers: Reader = {
   ...heartbeats,
 };
 
-function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): void {
+function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void {
   const { origin, request, response } = exchange;
   // A new member gets its id with success, or with MEMBER_ID_REQUIRED (KIP-394).
   const memberId = request?.memberId || response?.memberId;
@@ -113,10 +113,10 @@ function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member
   return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
 }
 
-function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
+function readSync(exchange: ReadExchange<'SyncGroup'>, model: Model): void {
   const { origin, request, response } = exchange;
-  const { groups } = cluster;
-  const member = classicMember(exchange, cluster);
+  const { groups } = model;
+  const member = classicMember(exchange, model);
   if (member === null || request === null) return;
   const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, request.generationId);
   learned(member.id, { member, sync: origin });
@@ -136,7 +136,7 @@ export function assignmentIn(bytes: Buffer): Assignment | undefined {
   return topics?.map(({ topic, partitions }) => ({ topic, partitions: partitions.slice() }));
 }
 
-function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Cluster): Member | null {
+function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Model): Member | null {
   // When librdkafka notices that its session has timed out, it clears its member id, and may still send one Heartbeat.
   const memberId = request && (request.memberId || groups.memberOn(origin, request.groupId, request.generationId)?.id);
   if (!request || !memberId) return null;

@@ -3,9 +3,9 @@ import { elapsed } from '../../origin/instants.ts';
 import type { Origin } from '../../origin/origin.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { codeName, streamsStatuses } from '../../protocol/schema/enums.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
+import type { Model } from '../model/model.ts';
 import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
 import { readResult } from './members.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -121,9 +121,9 @@ function consumerHeartbeat(
   });
 }
 
-function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, cluster: Cluster): void {
+function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, model: Model): void {
   const { origin, request, response } = exchange;
-  const { groups } = cluster;
+  const { groups } = model;
   if (request === null) return;
   const isAccepted = response?.errorCode === 0;
   const sent = isAccepted ? request.topology?.subtopologies.map(subtopologyOf) : undefined;
@@ -132,7 +132,7 @@ function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, clust
   const tasks = isAccepted ? response.activeTasks : null;
   const member = readHeartbeat(exchange, groups, 'streams', {
     subscribed: sent ? { topics: sent.flatMap(({ sources }) => sources), pattern } : {},
-    given: tasks ? partitionsOfTasks(cluster, origin, request.groupId, tasks) : undefined,
+    given: tasks ? partitionsOfTasks(model, origin, request.groupId, tasks) : undefined,
     givenCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,
   });
   // The coordinator repeats a status in each response for as long as it holds.
@@ -157,7 +157,7 @@ export function subtopologyOf(
 
 /** The partitions that tasks read; undefined if the capture doesn't show all their topics. */
 export function partitionsOfTasks(
-  { groups, topics }: Cluster,
+  { groups, topics }: Model,
   { server }: Origin,
   groupId: string,
   tasks: readonly { subtopologyId: string; partitions: number[] }[],

@@ -1,6 +1,6 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { CountingStores } from '../model/counts.ts';
+import type { Model } from '../model/model.ts';
 import { isMalformed, type PartitionReader, type Read, ReadExchange, type Reader, type ReadPartition } from './reader.ts';
 
 /**
@@ -13,14 +13,14 @@ export class Hooks {
   readonly call: readonly NonNullable<Reader['call']>[];
   /** {@link byApi} as an array, which is faster to index. */
   readonly #readsByKey: (readonly Read[] | undefined)[] = [];
-  readonly #cluster: Cluster;
+  readonly #model: Model;
   readonly #counts: CountingStores;
   readonly #partitions: PartitionReader;
   readonly #metadataLog: readonly Read[];
   readonly #readsOfMalformed: ReadonlySet<Read>;
 
-  constructor(readers: readonly Reader[], cluster: Cluster, counts: CountingStores = cluster) {
-    this.#cluster = cluster;
+  constructor(readers: readonly Reader[], model: Model, counts: CountingStores = model) {
+    this.#model = model;
     this.#counts = counts;
     this.byApi = readsByApi(readers);
     for (const [apiKey, reads] of this.byApi) this.#readsByKey[apiKey] = reads;
@@ -37,14 +37,14 @@ export class Hooks {
 
   exchange(exchange: ReadExchange): void {
     const wellFormed = withoutMalformed(exchange);
-    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.#cluster);
+    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.#model);
     const reads = this.#readsByKey[exchange.origin.apiKey];
     if (reads === undefined) return;
     for (let i = 0; i < reads.length; i++) {
       const read = reads[i] as Read;
       read(
         wellFormed === exchange || this.#readsOfMalformed.has(read) ? exchange : wellFormed,
-        this.#cluster,
+        this.#model,
         this.#counts,
         this.#partitions,
       );
@@ -56,8 +56,8 @@ export class Hooks {
 function combined<Event>(reads: readonly (ReadPartition<Event> | undefined)[]): ReadPartition<Event> | undefined {
   const all = reads.filter((read) => read !== undefined);
   if (all.length < 2) return all[0];
-  return (event, exchange, cluster) => {
-    for (let i = 0; i < all.length; i++) all[i]?.(event, exchange, cluster);
+  return (event, exchange, model) => {
+    for (let i = 0; i < all.length; i++) all[i]?.(event, exchange, model);
   };
 }
 

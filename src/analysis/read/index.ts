@@ -1,4 +1,4 @@
-// read/ turns decoded exchanges into events of the model (model/cluster.ts), with one reader for each family of APIs. An event is a method
+// read/ turns decoded exchanges into events of the model (model/model.ts), with one reader for each family of APIs. An event is a method
 // call on a part of the model, and is the same for all API versions.
 //
 // - Only readers know the fields of messages. They read them through typed views of the decoded message (protocol/decode/views.ts), whose

@@ -1,12 +1,12 @@
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { ProfiledConnection } from '../model/profiles.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** When each client connects, sends requests and disconnects. This reader creates the profiles, which `profileDetails` fills in. */
 export const lifeCycles = {
-  every(exchange, cluster) {
+  every(exchange, model) {
     const { origin, session } = exchange;
-    const connection = session.profiledOf(origin.client) ?? addConnection(exchange, cluster);
+    const connection = session.profiledOf(origin.client) ?? addConnection(exchange, model);
     connection?.profile.lifeCycle.requested(origin);
   },
 
@@ -24,8 +24,8 @@ export const lifeCycles = {
 } satisfies Reader;
 
 /** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
-function addConnection({ origin, session }: ReadExchange, cluster: Cluster): ProfiledConnection | null {
-  const connection = cluster.profiles.connected(origin, session.connection);
+function addConnection({ origin, session }: ReadExchange, model: Model): ProfiledConnection | null {
+  const connection = model.profiles.connected(origin, session.connection);
   if (connection === null) return null;
   const [earlier] = session.profiled.values();
   if (earlier !== undefined) earlier.profile.sharesConnections = true;

@@ -23,12 +23,12 @@ export const logins: Reader = {
  * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the reader of errors.
  */
 export const loginOutcomes: Reader = {
-  SaslAuthenticate({ origin, request, response, decoded, session }, cluster) {
+  SaslAuthenticate({ origin, request, response, decoded, session }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
     const repeated = request && scramNonce(mechanism, request.authBytes);
     session.hasOtherNonce = repeated !== null && session.scramNonce !== null && repeated !== session.scramNonce;
     session.scramNonce = response && scramNonce(mechanism, response.authBytes);
     if (response?.errorCode === 0 && isLastToken(mechanism, response.authBytes))
-      cluster.logins.accepted(origin, user, mechanism, session.software);
+      model.logins.accepted(origin, user, mechanism, session.software);
   },
 };

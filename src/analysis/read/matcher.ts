@@ -23,9 +23,9 @@ export class Matcher {
   readonly #offsets: Hooks;
 
   constructor(scope: Scope, readers: CountReaders) {
-    const { cluster, filteredCounts } = scope;
+    const { model, filteredCounts } = scope;
     const hooksOf = (name: keyof CountReaders) =>
-      new Hooks(filteredCounts[name] === cluster ? [] : (readers[name] ?? []), cluster, filteredCounts[name]);
+      new Hooks(filteredCounts[name] === model ? [] : (readers[name] ?? []), model, filteredCounts[name]);
     this.#scope = scope;
     this.#filter = readers.requests ? scope.filter : scope.exchanges;
     this.#requests = hooksOf('requests');
@@ -81,11 +81,11 @@ export class Matcher {
    */
   #count(call: Call, session: Session): void {
     const { apiKey, clientId, first, connection } = call;
-    const { cluster, filteredCounts } = this.#scope;
+    const { model, filteredCounts } = this.#scope;
     const { clients, servers, duplicateConnections } = this.#scope.matches;
-    for (const read of this.#requests.request) read(apiKey, clientId, first, session, cluster, filteredCounts.requests);
-    for (const read of this.#requests.call) read(call, session, cluster, filteredCounts.requests);
-    clients.ensure(session.client(cluster.clients, clientId), present);
+    for (const read of this.#requests.request) read(apiKey, clientId, first, session, model, filteredCounts.requests);
+    for (const read of this.#requests.call) read(call, session, model, filteredCounts.requests);
+    clients.ensure(session.client(model.clients, clientId), present);
     servers.ensure(session.server, present);
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);
   }

@@ -1,7 +1,7 @@
 import type { Origin } from '../../origin/origin.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { sightingOf } from '../model/topic-ids.ts';
 import { batchesOf } from './partitions.ts';
 import type { Reader } from './reader.ts';
@@ -13,15 +13,15 @@ const IN_CONTROLLED_SHUTDOWN = 1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
 export const metadataLog: Reader = {
-  metadataLog({ origin, request, responseOutline: response, decoded }, cluster) {
+  metadataLog({ origin, request, responseOutline: response, decoded }, model) {
     if (response === null || decoded.response === null || decoded.response.error !== null) return;
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).
     const clusterId = request?.clusterId ?? null;
-    if (clusterId !== null && response.errorCode === 0) cluster.brokers.noteClusterOf(origin.server, clusterId);
+    if (clusterId !== null && response.errorCode === 0) model.brokers.noteClusterOf(origin.server, clusterId);
     // The metadata log is one partition of one topic.
     const partition = response.topics[0]?.partitions[0];
     if (partition === undefined) return;
-    const { logOffsets } = cluster.topics;
+    const { logOffsets } = model.topics;
     // Every broker fetches every record, so most responses have nothing new.
     const isNew = (offset: number) => offset > (logOffsets.get(origin.server, 'latest') ?? -1);
     if (!isNew(batchesOf(decoded, 'response', partition).nextOffset - 1)) return;
@@ -29,12 +29,12 @@ export const metadataLog: Reader = {
       const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
       if (!isFresh || !isNew(Number(record.offset)) || !meaning.value?.data) continue;
       logOffsets.set(origin.server, 'latest', Number(record.offset));
-      readRecord(meaning.value.data, origin, cluster);
+      readRecord(meaning.value.data, origin, model);
     }
   },
 };
 
-function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }: Cluster): void {
+function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }: Model): void {
   const { server, last: at } = origin;
   const as = <Name extends keyof Bodies>(name: Name) => (data.plan.name === name ? viewOf<Name>(data) : null);
   const [registered, changed] = [as('RegisterBrokerRecord'), as('BrokerRegistrationChangeRecord')];

@@ -4,7 +4,7 @@ import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import { endpointOf, type Listener } from '../model/brokers.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { sightingOf } from '../model/topic-ids.ts';
 import { NO_ID, type PartitionState, type Topics } from '../model/topics.ts';
 import { type Listing, provenState } from './listed-partitions.ts';
@@ -68,21 +68,21 @@ function nameTopics(listed: Iterable<{ topicId?: string; name?: string | null }>
 
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */
 export const partitionStates: Reader = {
-  Metadata(exchange, cluster) {
+  Metadata(exchange, model) {
     const { origin, response } = exchange;
     const listed = response?.brokers ?? [];
     const byAddress = indexed(listed, ({ host, port }) => endpointOf(host, port));
-    const { sharedAddresses } = cluster.bootstraps;
+    const { sharedAddresses } = model.bootstraps;
     for (const [address, same] of byAddress)
       if (same.length > 1)
         sharedAddresses.ensure(origin.server, address, () => ({ address, nodeIds: same.map(({ nodeId }) => nodeId), origin }));
     const nodeIds = listed.map(({ nodeId }) => nodeId);
-    const withListener = listed.length === 0 ? null : cluster.brokers.listedTogether([...byAddress.keys()], nodeIds);
-    readTopics(exchange, withListener, cluster);
-    cluster.topics.hasListedAll ||= response !== null && asksForAllTopics(exchange);
+    const withListener = listed.length === 0 ? null : model.brokers.listedTogether([...byAddress.keys()], nodeIds);
+    readTopics(exchange, withListener, model);
+    model.topics.hasListedAll ||= response !== null && asksForAllTopics(exchange);
   },
-  DescribeTopicPartitions(exchange, cluster) {
-    readTopics(exchange, null, cluster, exchange.response?.nextCursor?.topicName);
+  DescribeTopicPartitions(exchange, model) {
+    readTopics(exchange, null, model, exchange.response?.nextCursor?.topicName);
   },
   LeaderAndIsr: readDecisions,
   UpdateMetadata: readDecisions,
@@ -94,7 +94,7 @@ export function asksForAllTopics({ request, decoded }: ReadExchange<'Metadata'>)
 }
 
 /** With ZooKeeper, the controller sends each change to the brokers. They reject the requests of a former controller. */
-function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>, { topics }: Cluster): void {
+function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>, { topics }: Model): void {
   const { request, response, origin } = exchange;
   if (request === null || response?.errorCode) return;
   const { first: since, server } = origin;
@@ -115,7 +115,7 @@ function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>
 function readTopics(
   exchange: ReadExchange<'Metadata' | 'DescribeTopicPartitions'>,
   withListener: Listing['withListener'],
-  { topics }: Cluster,
+  { topics }: Model,
   continued?: string,
 ): void {
   const origin = sightingOf(exchange.origin);

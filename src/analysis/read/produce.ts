@@ -1,7 +1,7 @@
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import { isSampled } from '../model/batch-names.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { CountingStores } from '../model/counts.ts';
+import type { Model } from '../model/model.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { PartitionReader, ReadExchange, Reader } from './reader.ts';
 
@@ -12,7 +12,7 @@ const TRANSACTIONS_V2 = 12;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
 export const produces: Reader = {
-  Produce: (exchange, cluster, counts, others) => readProduce(exchange, cluster, true, counts, others),
+  Produce: (exchange, model, counts, others) => readProduce(exchange, model, true, counts, others),
   closed: (connection, closing, _session, { losses }) => losses.closed(connection, closing),
 };
 
@@ -28,18 +28,18 @@ export const producerBatches: Reader = {
 /** If `withVolumes` is false, this only tracks transactions, and skips the traffic totals, losses and inference of topic names. */
 export function readProduce(
   exchange: ReadExchange<'Produce'>,
-  cluster: Cluster,
+  model: Model,
   withVolumes: boolean,
-  counts: CountingStores = cluster,
+  counts: CountingStores = model,
   others?: PartitionReader,
 ): void {
   const { origin, decoded, session, requestOutline: request, responseOutline: response } = exchange;
-  const { topics, transactions } = cluster;
+  const { topics, transactions } = model;
   const { traffic, errors } = counts;
   if (request === null || request.acks === null) return;
   const { acks, transactionalId } = request;
   const results = response && resultsOf(response);
-  const connection = withVolumes && counts === cluster ? cluster.losses.requested(session.connection, origin) : null;
+  const connection = withVolumes && counts === model ? model.losses.requested(session.connection, origin) : null;
   for (let i = 0; i < request.topics.length; i++) {
     const sent = request.topics[i] as TopicOutline;
     const { topic, isId } = sent;
@@ -62,10 +62,10 @@ export function readProduce(
       if (connection !== null) {
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, isId, baseOffset, batches.checksum);
-        if (log !== null && errorCode !== null) cluster.losses.produced(log, event, connection);
+        if (log !== null && errorCode !== null) model.losses.produced(log, event, connection);
       }
       if (transactionalId) transactions.produced(traffic, flow, event, transactionalId, decoded.exchange.apiVersion >= TRANSACTIONS_V2);
-      others?.produced?.(event, exchange, cluster);
+      others?.produced?.(event, exchange, model);
     }
   }
 }

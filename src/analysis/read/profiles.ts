@@ -1,6 +1,6 @@
 import type { SettingKey } from '../../contract/profile-settings.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Profile, ProfiledConnection } from '../model/profiles.ts';
 import { type ConnectionTimer, RequestTimeBreakdown } from '../model/time-breakdown.ts';
 import { topicOf } from './commits.ts';
@@ -21,20 +21,20 @@ type Settings = { readonly [Key in SettingKey]?: string | number | null | undefi
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
 export const profileDetails = {
-  every({ origin, decoded, session }, cluster) {
+  every({ origin, decoded, session }, model) {
     const connection = session.profiledOf(origin.client);
     if (connection === undefined) return;
     const { profile } = connection;
     const { apiKey } = origin;
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
-    if (decoded.response?.hasErrorCode === false) cluster.profiles.served(connection, origin, decoded.exchange.apiVersion);
+    if (decoded.response?.hasErrorCode === false) model.profiles.served(connection, origin, decoded.exchange.apiVersion);
     // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
     const known = session.isServed || session.usesSasl ? (session.connection.principal ?? null) : null;
     if (known === connection.principal && session.software === connection.software) return;
     connection.principal = known;
     connection.software = session.software;
     profile.hasLoggedIn ||= session.usesSasl && known !== null;
-    cluster.profiles.identified(profile, known, session.software);
+    model.profiles.identified(profile, known, session.software);
   },
 
   gap({ profiled }) {
@@ -46,11 +46,11 @@ export const profileDetails = {
   }),
   Produce: ofProfiled(readProduce),
   Fetch: ofProfiled(readFetch),
-  ShareFetch: ofProfiled((exchange, connection, cluster) => {
+  ShareFetch: ofProfiled((exchange, connection, model) => {
     const { request } = exchange;
     // A request that only acknowledges records, or closes the session, asks for no bytes (KIP-932).
     if (request === null || request.maxBytes === 0) return;
-    note(cluster, connection.profile, { 'fetch.min.bytes': request.minBytes, 'fetch.max.wait.ms': request.maxWaitMs });
+    note(model, connection.profile, { 'fetch.min.bytes': request.minBytes, 'fetch.max.wait.ms': request.maxWaitMs });
     addTime(exchange, connection.profile, connection.fetches, request.maxWaitMs);
   }),
   OffsetCommit: ofProfiled(readCommit),
@@ -91,9 +91,9 @@ export const profileDetails = {
 export const profiles: Reader = {
   ...lifeCycles,
   ...profileDetails,
-  every(exchange, cluster) {
-    lifeCycles.every(exchange, cluster);
-    profileDetails.every(exchange, cluster);
+  every(exchange, model) {
+    lifeCycles.every(exchange, model);
+    profileDetails.every(exchange, model);
   },
   gap(session) {
     lifeCycles.gap(session);
@@ -103,32 +103,32 @@ export const profiles: Reader = {
 
 /** Wraps a reader function so that it skips the clients that have no profile because the limit was reached. */
 function ofProfiled<Name extends Api>(
-  read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, cluster: Cluster) => void,
+  read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, model: Model) => void,
 ): Read<Name> {
-  return (exchange, cluster) => {
+  return (exchange, model) => {
     const connection = exchange.session.profiledOf(exchange.origin.client);
-    if (connection !== undefined) read(exchange, connection, cluster);
+    if (connection !== undefined) read(exchange, connection, model);
   };
 }
 
 function settingsIn<Name extends Api>(settingsOf: (request: NonNullable<ReadExchange<Name>['request']>) => Settings): Read<Name> {
-  return ofProfiled(({ request }, { profile }, cluster) => {
-    if (request) note(cluster, profile, settingsOf(request));
+  return ofProfiled(({ request }, { profile }, model) => {
+    if (request) note(model, profile, settingsOf(request));
   });
 }
 
-function note(cluster: Cluster, profile: Profile, settings: Settings): void {
+function note(model: Model, profile: Profile, settings: Settings): void {
   for (const [key, value] of Object.entries(settings))
-    if (value !== null && value !== undefined && value !== '') cluster.profiles.setting(profile, key as SettingKey, value);
+    if (value !== null && value !== undefined && value !== '') model.profiles.setting(profile, key as SettingKey, value);
 }
 
-function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConnection, cluster: Cluster): void {
+function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConnection, model: Model): void {
   const { decoded, requestOutline: request } = exchange;
   if (request === null || request.acks === null) return;
   const { profile } = connection;
   const { acks, transactionalId } = request;
   if (acks !== connection.acks)
-    note(cluster, profile, { acks: acks === ACKS_ALL ? 'all' : String(acks), 'transactional.id': transactionalId });
+    note(model, profile, { acks: acks === ACKS_ALL ? 'all' : String(acks), 'transactional.id': transactionalId });
   connection.acks = acks;
   addTime(exchange, profile, connection.produces, 0);
   const partition = connection.hasShownBatch ? undefined : request.topics[0]?.partitions[0];
@@ -137,10 +137,10 @@ function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConn
   if (count === 0) return;
   connection.hasShownBatch = true;
   profile.magic = Math.min(magic, profile.magic ?? magic);
-  note(cluster, profile, { 'enable.idempotence': String(producerId >= 0) });
+  note(model, profile, { 'enable.idempotence': String(producerId >= 0) });
 }
 
-function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnection, cluster: Cluster): void {
+function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnection, model: Model): void {
   const { origin, decoded, session, requestOutline: request } = exchange;
   if (request === null || decoded.request?.error || decoded.isOfMetadataLog || (request.replicaId ?? -1) >= 0) return;
   // The Java client closes its fetch session with a request that names no partition.
@@ -150,14 +150,14 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   // A Fetch in a session names only the partitions that changed (KIP-227), so the first one in the capture may name none.
   if (!connection.hasShownPartition) {
     connection.hasShownPartition = request.topics[0]?.partitions[0] !== undefined;
-    if (connection.hasShownPartition || connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, cluster);
+    if (connection.hasShownPartition || connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, model);
   }
   if (minBytes !== connection.fetchMinBytes || maxWaitMs !== connection.fetchMaxWaitMs) {
-    note(cluster, profile, { 'fetch.min.bytes': minBytes, 'fetch.max.wait.ms': maxWaitMs });
+    note(model, profile, { 'fetch.min.bytes': minBytes, 'fetch.max.wait.ms': maxWaitMs });
     connection.fetchMinBytes = minBytes;
     connection.fetchMaxWaitMs = maxWaitMs;
   }
-  const fetcher = cluster.fetchers.of(session.connection.stream);
+  const fetcher = model.fetchers.of(session.connection.stream);
   const { hasRecords = false, hasBacklog = false } = fetcher?.latest.origin === origin ? fetcher : {};
   // If more records were available than the response holds, the broker had nothing to wait for.
   const millis = addTime(exchange, profile, connection.fetches, hasBacklog || minBytes <= 0 ? 0 : maxWaitMs);
@@ -169,9 +169,9 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   if (minBytes > 1 && !hasBacklog && maxWaitMs > 0 && millis >= maxWaitMs * WHOLE_WAIT_SHARE) breakdown.heldWithRecords++;
 }
 
-function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, cluster: Cluster): void {
+function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, model: Model): void {
   const { isolationLevel, maxBytes, topics, rackId } = request ?? {};
-  note(cluster, profile, {
+  note(model, profile, {
     'isolation.level': isolationLevel === undefined ? null : isolationLevel === READ_COMMITTED ? 'read_committed' : 'read_uncommitted',
     'fetch.max.bytes': maxBytes,
     'max.partition.fetch.bytes': topics?.[0]?.partitions[0]?.partitionMaxBytes,
@@ -210,11 +210,11 @@ function timeBreakdownOf({ timeBreakdowns }: Profile, apiKey: number): RequestTi
 function readCommit(
   { request, response }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>,
   { profile }: ProfiledConnection,
-  cluster: Cluster,
+  model: Model,
 ): void {
   if (request === null) return;
-  cluster.profiles.setting(profile, 'group.id', request.groupId);
+  model.profiles.setting(profile, 'group.id', request.groupId);
   const refused = new Set<string>();
   for (const each of response?.topics ?? []) if (each.partitions.some(({ errorCode }) => errorCode !== 0)) refused.add(topicOf(each));
-  for (const each of request.topics) cluster.profiles.committed(profile, request.groupId, topicOf(each), refused.has(topicOf(each)));
+  for (const each of request.topics) model.profiles.committed(profile, request.groupId, topicOf(each), refused.has(topicOf(each)));
 }

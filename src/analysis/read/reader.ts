@@ -11,8 +11,8 @@ import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Outline, outlineOf } from '../../protocol/decode/outline.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../protocol/schema/api-keys.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { CountingStores } from '../model/counts.ts';
+import type { Model } from '../model/model.ts';
 import type { FetchedPartition, ProducedPartition, RequestedPartition } from './partitions.ts';
 import type { Session } from './session.ts';
 
@@ -67,12 +67,12 @@ type Messages = Pick<DecodedExchange, 'request' | 'response'>;
  */
 export type Read<Name extends Api = Api> = (
   exchange: ReadExchange<Name>,
-  cluster: Cluster,
+  model: Model,
   counts?: CountingStores,
   partitions?: PartitionReader,
 ) => void;
 
-export type ReadPartition<Event> = (event: Event, exchange: ReadExchange, cluster: Cluster) => void;
+export type ReadPartition<Event> = (event: Event, exchange: ReadExchange, model: Model) => void;
 
 /** produce.ts and fetch.ts walk each message once, and pass its partitions to the readers that need them too. */
 export interface PartitionReader {
@@ -98,22 +98,22 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
     clientId: Uint8Array | null,
     first: PacketPosition,
     session: Session,
-    cluster: Cluster,
+    model: Model,
     counts?: CountingStores,
   ) => void;
   /**
    * Called when a request gets its response or is declared unanswered, even if it can't be decoded. Comes before the request's exchange.
    */
-  readonly call?: (call: Call, session: Session, cluster: Cluster, counts?: CountingStores) => void;
+  readonly call?: (call: Call, session: Session, model: Model, counts?: CountingStores) => void;
   /** Bytes of a connection are missing. */
-  readonly gap?: (session: Session, cluster: Cluster) => void;
+  readonly gap?: (session: Session, model: Model) => void;
   /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */
-  readonly secretToken?: (first: PacketPosition, session: Session, cluster: Cluster) => void;
-  readonly notKafka?: (connection: KafkaConnection, protocol: NotKafkaRow['protocol'], at: PacketPosition, cluster: Cluster) => void;
-  readonly closed?: (connection: KafkaConnection, closing: Closing, session: Session, cluster: Cluster) => void;
-  readonly tls?: (facts: TlsFacts, cluster: Cluster) => void;
-  readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, cluster: Cluster) => void;
-  readonly watch?: (watched: WatchedConnections, cluster: Cluster) => void;
+  readonly secretToken?: (first: PacketPosition, session: Session, model: Model) => void;
+  readonly notKafka?: (connection: KafkaConnection, protocol: NotKafkaRow['protocol'], at: PacketPosition, model: Model) => void;
+  readonly closed?: (connection: KafkaConnection, closing: Closing, session: Session, model: Model) => void;
+  readonly tls?: (facts: TlsFacts, model: Model) => void;
+  readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
+  readonly watch?: (watched: WatchedConnections, model: Model) => void;
   /** Called for the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
   readonly metadataLog?: Read<'Fetch' | 'FetchSnapshot'>;
 };
@@ -125,13 +125,13 @@ export function readOf(reader: Reader, apiKey: number): Read | undefined {
 
 /** Lets a reader read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
 export function forwardedTo(reader: Reader): Read<'Envelope'> {
-  return ({ origin, decoded, session }, cluster) => {
+  return ({ origin, decoded, session }, model) => {
     const { forwarded } = decoded;
     const read = forwarded && readOf(reader, forwarded.apiKey);
     if (!read) return;
     const { apiKey, clientId, clientAddress, principal } = forwarded;
     const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
-    const client = cluster.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
-    read(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, session, forwarded), cluster);
+    const client = model.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
+    read(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, session, forwarded), model);
   };
 }

@@ -2,8 +2,8 @@ import type { Origin } from '../../origin/origin.ts';
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { KAFKA_STORAGE_ERROR } from '../../protocol/schema/error-codes.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Service } from '../model/leader-signs.ts';
+import type { Model } from '../model/model.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
@@ -12,29 +12,29 @@ const LEADER_CHECKS = 32;
 
 /** What brokers say to each other and to the controller, what Produce and Fetch show of leaders, and which disks have failed. */
 export const replication: Reader = {
-  Fetch(exchange, cluster) {
+  Fetch(exchange, model) {
     const { origin, decoded, responseOutline } = exchange;
-    if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.response, cluster);
+    if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.response, model);
     const nodeId = followerOf(exchange);
     if (nodeId < 0) return;
     origin.client.nodeId = nodeId;
     if (decoded.isOfMetadataLog) {
-      cluster.servers.ensure(origin.server).isController = true;
+      model.servers.ensure(origin.server).isController = true;
       return;
     }
-    checkLeader(origin, responseOutline, cluster);
-    readServed(origin, responseOutline, 'follower', cluster);
+    checkLeader(origin, responseOutline, model);
+    readServed(origin, responseOutline, 'follower', model);
   },
-  BrokerHeartbeat({ origin, request, response }, cluster) {
-    if (response?.errorCode === 0) cluster.servers.acceptedHeartbeat(origin);
-    if (request?.wantShutDown) announce(response?.shouldShutDown ? 'handed-over' : 'shutdown', request.brokerId, origin, cluster);
+  BrokerHeartbeat({ origin, request, response }, model) {
+    if (response?.errorCode === 0) model.servers.acceptedHeartbeat(origin);
+    if (request?.wantShutDown) announce(response?.shouldShutDown ? 'handed-over' : 'shutdown', request.brokerId, origin, model);
   },
-  ControlledShutdown({ origin, request, response }, cluster) {
+  ControlledShutdown({ origin, request, response }, model) {
     const isDone = response?.errorCode === 0 && response.remainingPartitions.length === 0;
-    if (request !== null) announce(isDone ? 'handed-over' : 'shutdown', request.brokerId, origin, cluster);
+    if (request !== null) announce(isDone ? 'handed-over' : 'shutdown', request.brokerId, origin, model);
   },
-  BrokerRegistration({ origin, request, response }, cluster) {
-    if (request !== null && response?.errorCode === 0) announce('start', request.brokerId, origin, cluster);
+  BrokerRegistration({ origin, request, response }, model) {
+    if (request !== null && response?.errorCode === 0) announce('start', request.brokerId, origin, model);
   },
   DescribeLogDirs({ origin, response }, { servers }) {
     for (const { logDir, errorCode } of response?.results ?? [])
@@ -55,11 +55,11 @@ export const replication: Reader = {
       for (const { partitionIndex, addingReplicas } of partitions)
         operations.noteAdding(origin.server, name, partitionIndex, addingReplicas);
   },
-  Produce(exchange, cluster) {
+  Produce(exchange, model) {
     const { origin, decoded, requestOutline, responseOutline } = exchange;
-    checkLeader(origin, responseOutline, cluster);
-    readServed(origin, responseOutline, requestOutline?.acks === -1 ? 'acks=all' : 'acks=1', cluster);
-    if (decoded.response?.hasErrorCode) readNamedLeaders(origin, exchange.response, cluster);
+    checkLeader(origin, responseOutline, model);
+    readServed(origin, responseOutline, requestOutline?.acks === -1 ? 'acks=all' : 'acks=1', model);
+    if (decoded.response?.hasErrorCode) readNamedLeaders(origin, exchange.response, model);
   },
 };
 
@@ -77,7 +77,7 @@ function followerOf({ decoded, requestOutline }: ReadExchange<'Fetch'>): number 
 }
 
 /** Only a leader accepts records and serves followers. Consumers may fetch from any replica (`FetchParams.fetchOnlyLeader`). */
-function readServed(origin: Origin, response: Outline | null, kind: Service['kind'], { topics }: Cluster): void {
+function readServed(origin: Origin, response: Outline | null, kind: Service['kind'], { topics }: Model): void {
   for (let i = 0; response !== null && i < response.topics.length; i++) {
     const { topic, isId, partitions } = response.topics[i] as TopicOutline;
     let serial = -1;
@@ -91,11 +91,7 @@ function readServed(origin: Origin, response: Outline | null, kind: Service['kin
 }
 
 /** An error may name the current leader and its address (KIP-951). A leader of -1 is unknown (`KafkaApis.getCurrentLeader`). */
-function readNamedLeaders(
-  origin: Origin,
-  response: Bodies['ProduceResponse' | 'FetchResponse'] | null,
-  { topics, brokers }: Cluster,
-): void {
+function readNamedLeaders(origin: Origin, response: Bodies['ProduceResponse' | 'FetchResponse'] | null, { topics, brokers }: Model): void {
   const note = (topic = '', partition = -1, { leaderId, leaderEpoch } = { leaderId: -1, leaderEpoch: -1 }) => {
     if (leaderId >= 0 && leaderEpoch >= 0) topics.noteLeader(topic, partition, origin, leaderId, leaderEpoch);
   };
@@ -113,7 +109,7 @@ function readNamedLeaders(
  * Infers a server's node id from the partitions that it serves: in Apache Kafka only a leader accepts records and serves followers. The
  * known leaders are trusted only as long as no partition has changed and no server has redirected a client.
  */
-function checkLeader({ server }: Origin, response: Outline | null, { brokers, topics, servers }: Cluster): void {
+function checkLeader({ server }: Origin, response: Outline | null, { brokers, topics, servers }: Model): void {
   const checked = servers.ensure(server);
   if (response === null || checked.leaderChecks >= LEADER_CHECKS) return;
   if (!brokers.recordServers.has(server)) brokers.recordServers.set(server, true);
@@ -130,6 +126,6 @@ function checkLeader({ server }: Origin, response: Outline | null, { brokers, to
   }
 }
 
-function announce(kind: AnnouncementKind, nodeId: number, { server, first }: Origin, { servers }: Cluster): void {
+function announce(kind: AnnouncementKind, nodeId: number, { server, first }: Origin, { servers }: Model): void {
   servers.announcements.push({ kind, nodeId, server, at: first });
 }

@@ -2,8 +2,8 @@ import { utf8Text } from '../../base/wire/text.ts';
 import { copyPosition, isLater, nanosBetween } from '../../pipeline/capture/packet.ts';
 import type { Call } from '../../pipeline/kafka/exchange.ts';
 import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-keys.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { CountingStores } from '../model/counts.ts';
+import type { Model } from '../model/model.ts';
 import { countCall, versionKey } from '../model/requests.ts';
 import type { Reader } from './reader.ts';
 import type { Session } from './session.ts';
@@ -11,7 +11,7 @@ import type { Session } from './session.ts';
 /** Counts requests, their bytes and their times. */
 export const requests: Reader = {
   readsMalformed: true,
-  request(apiKey, clientId, first, session, cluster, counts = cluster) {
+  request(apiKey, clientId, first, session, model, counts = model) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
     const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId), session.server);
     client.busiest.add(first);
@@ -22,11 +22,11 @@ export const requests: Reader = {
     session.configClients.add(client);
   },
 
-  call(call, session, cluster, counts = cluster) {
+  call(call, session, model, counts = model) {
     const { apiKey, apiVersion, connection, last, response, waited } = call;
     const api = counts.requests.ofApi(apiKey);
     api.count(call);
-    const load = counts.requests.ofClient(session.client(cluster.clients, call.clientId));
+    const load = counts.requests.ofClient(session.client(model.clients, call.clientId));
     load.count(call);
     session.firstRequest ??= call.first;
     if (connection.fromStart && session.firstRequest === call.first) load.newConnections++;
@@ -38,7 +38,7 @@ export const requests: Reader = {
       if (last !== null && response.last !== null) api.times.latency.record(nanosBetween(last, response.last));
       if (response.last !== null) api.times.transfer.record(nanosBetween(response.first, response.last));
     }
-    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, cluster, counts);
+    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, model, counts);
     if (apiKey !== DESCRIBE_CONFIGS) return;
     const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId), session.server);
     countCall(client, call);
@@ -46,7 +46,7 @@ export const requests: Reader = {
     counts.requests.identify(client, session.server, session.clientHost, connection.principal ?? null, session.software);
   },
 
-  DescribeConfigs({ origin, request }, cluster, counts = cluster) {
+  DescribeConfigs({ origin, request }, model, counts = model) {
     if (request === null) return;
     const client = counts.requests.ofConfigClient(origin.client.id, origin.server);
     client.decoded++;
@@ -65,12 +65,12 @@ function brokerNanos(nanos: number, waitedNanos: number, travelMillis: number): 
   return nanos - Math.max(waitedNanos, Math.min(nanos, travelMillis * 1e6));
 }
 
-function countOldVersion(call: Call, session: Session, cluster: Cluster, counts: CountingStores): void {
+function countOldVersion(call: Call, session: Session, model: Model, counts: CountingStores): void {
   const { apiKey, apiVersion } = call;
   // A client that chose the broker's highest version will choose a higher one with a newer broker. Produce is an exception, because Kafka 4
   // lists versions of Produce that it rejects (KIP-896).
-  if (apiKey !== PRODUCE && cluster.servers.of(session.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
-  const origin = session.origin(cluster.clients, call, call.first);
+  if (apiKey !== PRODUCE && model.servers.of(session.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
+  const origin = session.origin(model.clients, call, call.first);
   const old = counts.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
   old.requests++;
   if (call.response !== null) old.answered++;

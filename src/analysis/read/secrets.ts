@@ -5,7 +5,7 @@ import { readSaslToken, saslBytes } from '../../protocol/decode/sasl.ts';
 import { secretFields } from '../../protocol/decode/secret-fields.ts';
 import { apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Reader } from './reader.ts';
 
 /** Passwords and bearer tokens of logins in plaintext. */
@@ -34,20 +34,20 @@ export const exposedLogins: Reader = {
 
 /** Secrets in the fields of other messages. */
 export const exposedFields: Reader = {
-  every({ origin, decoded, requestOutline }, cluster) {
+  every({ origin, decoded, requestOutline }, model) {
     // Produce and Fetch have none.
     if (requestOutline !== null) return;
     const { connection, response: frame } = decoded.exchange;
     if (origin.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
     const messages = origin.apiKey === ENVELOPE ? decoded.forwarded : decoded;
-    if (messages?.request) expose(messages.request, origin.first, origin, cluster);
+    if (messages?.request) expose(messages.request, origin.first, origin, model);
     // Only fully decoded responses count: if decoding stopped early, a value may be treated as a secret though the broker didn't mark it as
     // sensitive.
-    if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, origin, cluster);
+    if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, origin, model);
   },
 };
 
-function expose(message: Decoded, first: PacketPosition, sender: Origin, { connections }: Cluster): void {
+function expose(message: Decoded, first: PacketPosition, sender: Origin, { connections }: Model): void {
   for (const { path, key } of secretFields(message)) {
     const inside = sender.apiKey === ENVELOPE ? `${message.plan.side}Data.` : '';
     connections.exposures.push({

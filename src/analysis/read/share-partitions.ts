@@ -31,18 +31,18 @@ const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = (
 export const sharePartitions: Reader = {
   ShareFetch: followRecords,
   ShareAcknowledge: followRecords,
-  ShareGroupHeartbeat({ origin, request, response }, cluster) {
+  ShareGroupHeartbeat({ origin, request, response }, model) {
     if (request?.memberEpoch !== 0 || response?.errorCode !== 0 || response.memberEpoch > NEW_GROUP_EPOCH) return;
-    cluster.sharePartitions.creations.ensure(origin.server, request.groupId, () => origin);
+    model.sharePartitions.creations.ensure(origin.server, request.groupId, () => origin);
   },
   // A partition's leader sends the next two requests to the share coordinator, so only a capture at a broker has them.
-  ReadShareGroupState({ origin, request, response }, cluster) {
+  ReadShareGroupState({ origin, request, response }, model) {
     if (request === null) return;
     for (const { topicId: topic, partitions } of response?.results ?? [])
       for (const { partition, errorCode, startOffset } of partitions)
-        if (errorCode === 0 && startOffset < 0) cluster.sharePartitions.uninitialized({ origin, group: request.groupId, topic, partition });
+        if (errorCode === 0 && startOffset < 0) model.sharePartitions.uninitialized({ origin, group: request.groupId, topic, partition });
   },
-  WriteShareGroupState({ origin, request }, cluster) {
+  WriteShareGroupState({ origin, request }, model) {
     if (request === null) return;
     for (const { topicId: topic, partitions } of request.topics) {
       for (const { partition, startOffset, stateBatches } of partitions) {
@@ -50,7 +50,7 @@ export const sharePartitions: Reader = {
         // Records below the start offset are archived because retention deleted them.
         for (const { firstOffset: first, lastOffset, deliveryState, deliveryCount } of stateBatches)
           if (deliveryState === ARCHIVED && lastOffset >= Math.max(first, startOffset))
-            cluster.sharePartitions.archived(event, { first, next: lastOffset + 1, deliveryCount });
+            model.sharePartitions.archived(event, { first, next: lastOffset + 1, deliveryCount });
       }
     }
   },

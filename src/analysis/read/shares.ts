@@ -1,7 +1,7 @@
 import { shareTransfersOf } from '../../protocol/decode/shares.ts';
 import type { Read, Reader } from './reader.ts';
 
-const countTransfers: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response }, cluster, { shares } = cluster) => {
+const countTransfers: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response }, model, { shares } = model) => {
   const group = request?.groupId;
   if (!group) return;
   for (const transfer of shareTransfersOf(request, response))
@@ -12,7 +12,7 @@ const countTransfers: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, reque
 export const shareDeliveries: Reader = {
   ShareFetch: countTransfers,
   ShareAcknowledge: countTransfers,
-  DescribeShareGroupOffsets({ origin, response }, cluster, { shares } = cluster) {
+  DescribeShareGroupOffsets({ origin, response }, model, { shares } = model) {
     for (const { groupId: group, topics } of response?.groups ?? [])
       for (const { topicId: topic, partitions } of topics)
         for (const { partitionIndex: partition, errorCode, startOffset, lag = -1 } of partitions)

@@ -38,8 +38,8 @@ export class SingleClientReader {
   #first: Client | null = null;
   #isStopped = false;
 
-  constructor({ filter, cluster }: Scope) {
-    const hooks = new Hooks(profileReaders, cluster);
+  constructor({ filter, model }: Scope) {
+    const hooks = new Hooks(profileReaders, model);
     this.#filter = filter;
     this.reader = {
       readsMalformed: true,

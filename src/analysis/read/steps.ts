@@ -26,8 +26,8 @@ export function stepReader(tracer: Tracer): Reader {
  */
 export const transactionsOnly: Reader = {
   ...transactions,
-  Produce(exchange, cluster) {
-    if (exchange.requestOutline?.transactionalId && !cluster.transactions.hasRead(exchange.origin)) readProduce(exchange, cluster, false);
+  Produce(exchange, model) {
+    if (exchange.requestOutline?.transactionalId && !model.transactions.hasRead(exchange.origin)) readProduce(exchange, model, false);
   },
 };
 
@@ -38,25 +38,25 @@ export const transactionsOnly: Reader = {
 export function contextReader(isTraced: (client: Client) => boolean): Reader {
   const ifTraced =
     (read: Read): Read =>
-    (exchange, cluster) => {
-      if (isTraced(exchange.origin.client)) read(exchange, cluster);
+    (exchange, model) => {
+      if (isTraced(exchange.origin.client)) read(exchange, model);
     };
   return {
     ...Object.fromEntries(Object.entries(groupMembers).map(([api, read]) => [api, ifTraced(read as Read)])),
     ...lifeCycles,
-    every(exchange, cluster) {
-      if (isTraced(exchange.origin.client)) lifeCycles.every(exchange, cluster);
+    every(exchange, model) {
+      if (isTraced(exchange.origin.client)) lifeCycles.every(exchange, model);
     },
     // Any client may remove a member.
-    LeaveGroup(exchange, cluster) {
-      groupMembers.LeaveGroup?.(exchange, cluster);
+    LeaveGroup(exchange, model) {
+      groupMembers.LeaveGroup?.(exchange, model);
       lifeCycles.LeaveGroup(exchange);
     },
     call({ apiKey, response }, { server }, { servers }) {
       if (response !== null && !servers.states.has(server)) servers.responded(server, apiKey, response.first);
     },
-    watch(watched, cluster) {
-      cluster.connections.watched = watched;
+    watch(watched, model) {
+      model.connections.watched = watched;
     },
     tls: (...given) => connections.tls?.(...given),
   };

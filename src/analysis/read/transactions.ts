@@ -1,7 +1,7 @@
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { ProducerOfId } from '../model/transaction.ts';
 import type { Api, ReadExchange, Reader } from './reader.ts';
 
@@ -10,16 +10,16 @@ const redirects = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
 
 /** When transactions begin, and who ends them. The readers of Produce and Fetch add their batches and markers. */
 export const transactions: Reader = {
-  InitProducerId(exchange, cluster) {
+  InitProducerId(exchange, model) {
     const { origin, request } = exchange;
     if (!request?.transactionalId) return;
-    const error = coordinatorError(exchange, cluster, request.transactionalId);
+    const error = coordinatorError(exchange, model, request.transactionalId);
     // With two-phase commit, a transaction has no timeout and may outlive its producer (KIP-939).
     if (request.keepPreparedTxn || (error !== 0 && error !== CONCURRENT_TRANSACTIONS)) return;
     const timeoutMillis = request.enable2Pc ? Number.POSITIVE_INFINITY : request.transactionTimeoutMs;
-    cluster.transactions.initialized(origin, request.transactionalId, error === 0 ? timeoutMillis : null);
+    model.transactions.initialized(origin, request.transactionalId, error === 0 ? timeoutMillis : null);
   },
-  AddPartitionsToTxn(exchange, cluster) {
+  AddPartitionsToTxn(exchange, model) {
     const { origin, request } = exchange;
     if (request === null) return;
     const {
@@ -27,44 +27,44 @@ export const transactions: Reader = {
       v3AndBelowProducerId: producerId = -1,
       v3AndBelowProducerEpoch: producerEpoch = -1,
     } = request;
-    if (transactionalId) readAdded(exchange, cluster, { transactionalId, producerId, producerEpoch }, true);
+    if (transactionalId) readAdded(exchange, model, { transactionalId, producerId, producerEpoch }, true);
     // From version 4 only brokers send it.
     for (const each of errorOf(exchange) === 0 ? (request.transactions ?? []) : [])
-      if (!each.verifyOnly) cluster.transactions.added(origin, each, true);
+      if (!each.verifyOnly) model.transactions.added(origin, each, true);
   },
-  AddOffsetsToTxn: (exchange, cluster) => readAdded(exchange, cluster, exchange.request, true),
-  TxnOffsetCommit: (exchange, cluster) => readAdded(exchange, cluster, exchange.request, false),
-  EndTxn(exchange, cluster) {
+  AddOffsetsToTxn: (exchange, model) => readAdded(exchange, model, exchange.request, true),
+  TxnOffsetCommit: (exchange, model) => readAdded(exchange, model, exchange.request, false),
+  EndTxn(exchange, model) {
     const { origin, request } = exchange;
     if (request === null) return;
-    const error = coordinatorError(exchange, cluster, request.transactionalId);
-    if (error) cluster.transactions.refused(origin, request, error, request.committed);
-    else cluster.transactions.ended(origin, request, error === null ? null : request.committed ? 'committed' : 'aborted');
+    const error = coordinatorError(exchange, model, request.transactionalId);
+    if (error) model.transactions.refused(origin, request, error, request.committed);
+    else model.transactions.ended(origin, request, error === null ? null : request.committed ? 'committed' : 'aborted');
   },
-  WriteTxnMarkers({ origin, request }, cluster) {
+  WriteTxnMarkers({ origin, request }, model) {
     for (const { producerId, producerEpoch, transactionResult } of request?.markers ?? [])
-      cluster.transactions.markerWritten(origin, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
+      model.transactions.markerWritten(origin, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
   },
-  gap: (session, cluster) => cluster.transactions.gap(session.connection.stream),
+  gap: (session, model) => model.transactions.gap(session.connection.stream),
 };
 
 function readAdded<Name extends Api>(
   exchange: ReadExchange<Name>,
-  cluster: Cluster,
+  model: Model,
   producer: ProducerOfId | null,
   isToCoordinator: boolean,
 ): void {
   if (producer === null) return;
-  const error = isToCoordinator ? coordinatorError(exchange, cluster, producer.transactionalId) : errorOf(exchange);
-  if (error === 0) cluster.transactions.added(exchange.origin, producer);
-  else if (error !== null) cluster.transactions.refused(exchange.origin, producer, error);
+  const error = isToCoordinator ? coordinatorError(exchange, model, producer.transactionalId) : errorOf(exchange);
+  if (error === 0) model.transactions.added(exchange.origin, producer);
+  else if (error !== null) model.transactions.refused(exchange.origin, producer, error);
 }
 
 /** The error of a request to the transaction coordinator. Notes whether the capture has that coordinator. */
-function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, cluster: Cluster, transactionalId: string): number | null {
+function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
   const error = errorOf(exchange);
   if (error !== null)
-    cluster.transactions.coordinated(exchange.origin, transactionalId, exchange.session.connection.stream, !redirects.has(error));
+    model.transactions.coordinated(exchange.origin, transactionalId, exchange.session.connection.stream, !redirects.has(error));
   return error;
 }
 

@@ -4,7 +4,7 @@ import type { Scope } from './scope.ts';
 
 /** The changes of configs that match the filter, if a matching request made them or matching responses show them. */
 export function chosenChanges(scope: Scope): ConfigChange[] {
-  return scope.cluster.configs
+  return scope.model.configs
     .changes()
     .filter((change) => scope.hasConfig(change) && (hasMatchingCause(change, scope) || isInMatchingResponses(change, scope)));
 }
@@ -20,7 +20,7 @@ function hasMatchingCause({ by, inherited, at, server, evidence }: ConfigChange,
 /** Whether matching responses show the config both before the change, and after it but before the next change. */
 function isInMatchingResponses({ resource, key, shownAt, next }: ConfigChange, scope: Scope): boolean {
   if (shownAt === null) return false;
-  const { descriptions = [] } = scope.cluster.configs.get(resource.type, resource.name) ?? {};
+  const { descriptions = [] } = scope.model.configs.get(resource.type, resource.name) ?? {};
   const chosen = descriptions.filter(
     ({ last, configs, isComplete }) => scope.hasPacket(last) && (isComplete || configs.get(key) !== undefined),
   );

@@ -88,32 +88,32 @@ function tookPart(stated: Names, related: Names, matched: Names): boolean {
 
 /** The clients, servers, topics and groups of the matching exchanges. A filter for only addresses and times also matches connections. */
 function matchedNames(scope: Scope, filter: Filter): Names {
-  const { matches, cluster } = scope;
+  const { matches, model } = scope;
   const names = new Names();
   for (const { id, host } of matches.clients.keys()) {
     names.clientIds.add(id);
     names.clients.add(host);
   }
   for (const server of matches.servers.keys()) names.servers.add(server);
-  for (const topic of matches.topics.keys()) names.of(TOPIC).add(cluster.topics.name(topic));
+  for (const topic of matches.topics.keys()) names.of(TOPIC).add(model.topics.name(topic));
   for (const group of matches.groups.values()) names.of(GROUP).add(group);
-  for (const { origin, group } of flowsOf(cluster)) if (group !== null && matches.clients.has(origin.client)) names.of(GROUP).add(group.id);
-  for (const connection of filter.isNetworkOnly ? cluster.connections.watched.facts() : []) {
+  for (const { origin, group } of flowsOf(model)) if (group !== null && matches.clients.has(origin.client)) names.of(GROUP).add(group.id);
+  for (const connection of filter.isNetworkOnly ? model.connections.watched.facts() : []) {
     if (!scope.hasOccurrence(connection)) continue;
     names.clients.add(hostOf(connection.client));
-    names.servers.add(serverAt(cluster, connection.server, connection.stream));
+    names.servers.add(serverAt(model, connection.server, connection.stream));
   }
   return names;
 }
 
 /** Adds other names for the same things: a broker's node id and all its listeners, and a connection's addresses before and after NAT. */
-function withAliases(names: Names, brokers: readonly Broker[], { cluster, matches }: Scope): Names {
-  const nodes = [...names.servers].map((server) => brokerAt(cluster, server));
+function withAliases(names: Names, brokers: readonly Broker[], { model, matches }: Scope): Names {
+  const nodes = [...names.servers].map((server) => brokerAt(model, server));
   for (const { nodeId } of nodes) if (nodeId !== null) names.of(BROKER).add(String(nodeId));
   for (const { servers } of [...nodes, ...brokers]) for (const server of servers) names.servers.add(server);
   for (const { duplicateOf, client, server } of matches.duplicateConnections.values()) {
-    if (duplicateOf && names.servers.has(serverAt(cluster, duplicateOf.server, duplicateOf.stream)))
-      names.servers.add(serverAt(cluster, server));
+    if (duplicateOf && names.servers.has(serverAt(model, duplicateOf.server, duplicateOf.stream)))
+      names.servers.add(serverAt(model, server));
     if (duplicateOf && (names.clients.has(duplicateOf.client) || names.clients.has(hostOf(duplicateOf.client)))) names.clients.add(client);
   }
   return names;

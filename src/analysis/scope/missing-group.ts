@@ -4,20 +4,20 @@ import { type Message, message, plain } from '../../contract/message.ts';
 import { brokerAt, brokerWithId } from '../entities/brokers.ts';
 import * as say from '../findings/say.ts';
 import { capturedBroker, capturePoint, wouldShowAllBrokers } from '../inference/capture-point.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Coordinator } from '../model/details/details.ts';
+import type { Model } from '../model/model.ts';
 
 /**
  * Why a capture may lack a group: only its coordinator receives its heartbeats and commits. `named` are the coordinators that
  * FindCoordinator responses gave for it. Empty if the capture has all brokers.
  */
-export function missingGroupHints(cluster: Cluster, named: readonly Coordinator[]): Message[] {
-  const point = capturePoint(cluster);
+export function missingGroupHints(model: Model, named: readonly Coordinator[]): Message[] {
+  const point = capturePoint(model);
   const here = point ? [plain(`This capture was taken ${capturePointText(point)}.`)] : [];
-  const captured = point ? [capturedBroker(cluster)] : Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server));
-  const coordinators = unique(named, ({ nodeId, server }) => brokerWithId(cluster, nodeId, server));
+  const captured = point ? [capturedBroker(model)] : Array.from(model.servers.states.keys(), (server) => brokerAt(model, server));
+  const coordinators = unique(named, ({ nodeId, server }) => brokerWithId(model, nodeId, server));
   if (coordinators.length === 0) {
-    if (wouldShowAllBrokers(cluster)) return [];
+    if (wouldShowAllBrokers(model)) return [];
     return [
       ...here,
       plain(

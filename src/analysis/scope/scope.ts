@@ -11,9 +11,9 @@ import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.t
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
-import { type CaptureState, Cluster } from '../model/cluster.ts';
 import { type CountingStores, emptyCounts } from '../model/counts.ts';
 import type { Coordinator } from '../model/details/details.ts';
+import { type CaptureState, Model } from '../model/model.ts';
 import { Matches } from './matches.ts';
 import { missingGroupHints } from './missing-group.ts';
 import { resourceOf } from './names.ts';
@@ -39,7 +39,7 @@ export class Scope {
    */
   readonly exchanges: Filter | null;
   /** The unfiltered model, which is the source of all facts. */
-  readonly cluster = new Cluster();
+  readonly model = new Model();
   readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
     readonly requests: CountingStores;
@@ -48,31 +48,31 @@ export class Scope {
     /** Watermarks and committed offsets of all exchanges before `--until`. */
     readonly offsets: CountingStores;
   };
-  readonly matches = new Matches(this.cluster.limits, this.cluster.brokers);
+  readonly matches = new Matches(this.model.limits, this.model.brokers);
   /** The first packet that has a timestamp. Offsets such as `+30s` count from it. */
   start: PacketPosition | null = null;
 
   constructor(filter: Filter | null) {
     this.filter = filter;
     this.exchanges = filter?.withoutRows() ?? null;
-    const counts = (isNeeded: boolean) => (isNeeded ? emptyCounts(this.cluster) : this.cluster);
+    const counts = (isNeeded: boolean) => (isNeeded ? emptyCounts(this.model) : this.model);
     this.filteredCounts = {
       requests: counts(filter !== null),
       volumes: counts(this.exchanges !== null),
       offsets: counts(filter?.options.until !== undefined),
     };
-    if (filter !== null) this.cluster.limits.priorityOf = (item) => this.#priorityOf(item);
-    this.cluster.topics.isInWindow = (at) => this.overlaps(at, null);
+    if (filter !== null) this.model.limits.priorityOf = (item) => this.#priorityOf(item);
+    this.model.topics.isInWindow = (at) => this.overlaps(at, null);
   }
 
   /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
   get dropped(): ReadonlyMap<string, number> {
-    return new Map([...Object.values(this.filteredCounts), this.cluster].flatMap(({ limits }) => [...limits.dropped]));
+    return new Map([...Object.values(this.filteredCounts), this.model].flatMap(({ limits }) => [...limits.dropped]));
   }
 
   /** The part of the capture's time that `--since` and `--until` select; both are null if that part is empty or unknown. */
   get span(): Pick<CaptureState, 'start' | 'end'> {
-    const { capture } = this.cluster;
+    const { capture } = this.model;
     const { since = null, until = null } = this.filter?.window?.bounds(this.start) ?? {};
     const start = elapsed(capture.start, since) > 0 ? since : capture.start;
     const end = elapsed(until, capture.end) > 0 ? until : capture.end;
@@ -81,16 +81,16 @@ export class Scope {
 
   /** Whether the filter matched no packet, exchange or name. Call this after the queries, because they also match names. */
   get matchesNothing(): boolean {
-    const { filter, exchanges, matches, cluster } = this;
+    const { filter, exchanges, matches, model } = this;
     if (filter === null) return false;
     if (filter.window !== null && this.span.start === null) return true;
-    if (filter.isNetworkOnly && cluster.connections.watched.facts().some((each) => this.hasOccurrence(each))) return false;
+    if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.hasOccurrence(each))) return false;
     return (exchanges !== null && matches.servers.size === 0) || filter.misses.some(({ hasMatched }) => !hasMatched);
   }
 
   /** For a filter whose group is not in the capture. A method, so that the main command doesn't load the analysis with its hints. */
   missingGroupHints(named: readonly Coordinator[] = []): Message[] {
-    return missingGroupHints(this.cluster, named);
+    return missingGroupHints(this.model, named);
   }
 
   /** Whether a packet position from the model belongs to a matching exchange. */
@@ -121,7 +121,7 @@ export class Scope {
   hasResource({ type, name }: Resource): boolean {
     if (!this.filter?.topics) return true;
     if (type !== TOPIC) return this.filter.resource(type, name);
-    const { topics } = this.cluster;
+    const { topics } = this.model;
     const known = topics.name(name);
     return this.#isUnnamed(name)
       ? this.filter.topics.has(null, name)
@@ -137,7 +137,7 @@ export class Scope {
   }
 
   #isUnnamed(topic: string): boolean {
-    return this.cluster.traffic.isId(topic) && this.cluster.topics.name(topic) === topic;
+    return this.model.traffic.isId(topic) && this.model.topics.name(topic) === topic;
   }
 
   #priorityOf({ origin, topic, group, resource }: PrioritizedEntry): Priority {
@@ -152,7 +152,7 @@ export class Scope {
     const isNeeded = ({ type, name }: Resource) => type === BROKER || (this.filter?.asksFor(GROUP) && this.matches.topics.has(name));
     if (named.some((each) => this.hasResource(each) || isNeeded(each))) return priority;
     const mayBeNeeded =
-      typeof topic === 'string' && (this.filter.asksFor(GROUP) || this.filter.topics.mayBeId(this.cluster.topics.name(topic)));
+      typeof topic === 'string' && (this.filter.asksFor(GROUP) || this.filter.topics.mayBeId(this.model.topics.name(topic)));
     return named.length === 0 || mayBeNeeded ? 'context' : 'unrelated';
   }
 }

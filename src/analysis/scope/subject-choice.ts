@@ -4,7 +4,7 @@ import type { FilterOptions } from '../../filters/filter-options.ts';
 import type { Client, Origin } from '../../origin/origin.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { resourceOf } from './names.ts';
 
 /**
@@ -15,14 +15,14 @@ export class SubjectChoice {
   /** The options that name the subject; null for the index. */
   readonly filter: Filter | null;
   readonly isClient: boolean;
-  readonly #cluster: Cluster;
+  readonly #model: Model;
   readonly #verdicts = new WeakMap<Client, boolean>();
 
   /** Throws a {@link FilterError} if an option is invalid, or if the options name both a client and a resource. */
-  constructor({ topic, group, resource, clientId, client }: FilterOptions, cluster: Cluster) {
+  constructor({ topic, group, resource, clientId, client }: FilterOptions, model: Model) {
     this.filter = Filter.of({ topic, group, resource, clientId, client });
     this.isClient = (clientId ?? client) !== undefined;
-    this.#cluster = cluster;
+    this.#model = model;
     if (this.isClient && this.filter?.topics)
       throw new FilterError('describe takes one subject: a client (--client-id, --client) or a resource (--topic, --group, --resource)');
   }
@@ -50,7 +50,7 @@ export class SubjectChoice {
 
   /** Whether a topic, given by name or id, matches as far as its name and its id are known. */
   hasTopic(nameOrId: string): boolean {
-    const { topics } = this.#cluster;
+    const { topics } = this.#model;
     if (this.hasResource(TOPIC, topics.name(nameOrId)) || this.hasResource(TOPIC, nameOrId)) return true;
     const id = topics.id(nameOrId);
     return id !== null && this.hasResource(TOPIC, id);
@@ -60,7 +60,7 @@ export class SubjectChoice {
   mayNeed(client: Client, nameOrId: string, isId = false): boolean {
     if (this.isClient) return this.hasClient(client);
     if (this.asksFor(GROUP) || this.hasTopic(nameOrId)) return true;
-    const { topics } = this.#cluster;
+    const { topics } = this.#model;
     if (isId) return this.asksFor(TOPIC) && topics.name(nameOrId) === nameOrId;
     return this.filter?.topics?.hasIds === true && topics.id(nameOrId) === null;
   }
@@ -79,8 +79,8 @@ export class SubjectChoice {
 
 /** The choice of the HTML report, which may need the details of any subject. */
 export class EverySubject extends SubjectChoice {
-  constructor(cluster: Cluster) {
-    super({}, cluster);
+  constructor(model: Model) {
+    super({}, model);
   }
 
   override asksFor = () => true;

@@ -5,22 +5,22 @@ import { memberships } from '../entities/memberships.ts';
 import { operationsOf } from '../entities/operations.ts';
 import { flowsOf } from '../entities/topics.ts';
 import type { Finding } from '../findings/rule.ts';
-import { derived } from '../model/cluster.ts';
+import { derived } from '../model/model.ts';
 import type { Scope } from './scope.ts';
 
 /** An ACL may name a prefix, or a topic or group that doesn't exist. Those have no page. */
-const unusedAclTargets = derived((cluster): ReadonlySet<unknown> => {
-  const targets = new Set<unknown>(operationsOf(cluster).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
+const unusedAclTargets = derived((model): ReadonlySet<unknown> => {
+  const targets = new Set<unknown>(operationsOf(model).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
   if (targets.size === 0) return targets;
-  const failed = failuresOf(cluster).flatMap(({ topic, group }) => [topic, group]);
-  for (const used of [...flowsOf(cluster).map(({ topic }) => topic), ...memberships(cluster).keys(), ...failed]) targets.delete(used);
+  const failed = failuresOf(model).flatMap(({ topic, group }) => [topic, group]);
+  for (const used of [...flowsOf(model).map(({ topic }) => topic), ...memberships(model).keys(), ...failed]) targets.delete(used);
   return targets;
 });
 
 /** The page of `describe` for a finding's subject; null if it has no single subject. */
 export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | null {
   const { evidence, first, last } = finding;
-  const subject = subjectOf(finding, unusedAclTargets(scope.cluster));
+  const subject = subjectOf(finding, unusedAclTargets(scope.model));
   if (subject === null) return null;
   // A page takes no other filter than a time window, which is kept if the whole finding lies within it.
   const { since, until, localTime } = scope.filter?.options ?? {};

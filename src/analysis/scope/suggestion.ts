@@ -11,8 +11,8 @@ import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';
 import type { Finding } from '../findings/rule.ts';
-import { derived } from '../model/cluster.ts';
 import { QUICK_MILLIS } from '../model/connections.ts';
+import { derived } from '../model/model.ts';
 import { resourceOf, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
@@ -120,7 +120,7 @@ function topicOf(finding: Finding, apis: readonly number[], scope: Scope): Optio
   if (name === undefined) return [];
   const asked = scope.filter?.topics ? [name, ...others].filter((each) => scope.hasResource({ type: TOPIC, name: each })) : [];
   const { resource, topic } = scope.filter?.options ?? {};
-  if (hasIdOnlyTopics(scope.cluster) && apis.includes(PRODUCE))
+  if (hasIdOnlyTopics(scope.model) && apis.includes(PRODUCE))
     return asked.length === 1 || others.length === 0 ? byNameAndId(asked[0] ?? name, scope) : [];
   return filterWords(asked.length > 0 ? { resource, topic } : { topic: others.length === 0 && exactPattern(name) });
 }
@@ -128,7 +128,7 @@ function topicOf(finding: Finding, apis: readonly number[], scope: Scope): Optio
 /** Whether some traffic names topics only by id. A pipe can't be read ahead to resolve an id, so the command then gives name and id. */
 const hasIdOnlyTopics = derived(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
 
-function byNameAndId(name: string, { cluster: { topics, traffic } }: Scope): OptionWords[] {
+function byNameAndId(name: string, { model: { topics, traffic } }: Scope): OptionWords[] {
   const id = topics.id(name);
   return id === null || exactPattern(name) !== name ? [] : [['--topic', traffic.isId(id) ? `${name},${id}` : name]];
 }
@@ -138,13 +138,13 @@ function byNameAndId(name: string, { cluster: { topics, traffic } }: Scope): Opt
  * bound that lies outside the capture is left out.
  */
 function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidence, scope: Scope): OptionWords[] {
-  const { start, end } = scope.cluster.capture;
+  const { start, end } = scope.model.capture;
   const provenAt = proof ?? first;
   if (provenAt === null || start === null || end === null || isoTime(provenAt) === null) return [];
   // A trace also shows the steps that led up to the evidence.
   const from = cause ?? (view === 'trace' && first !== null && elapsed(first, provenAt) > 0 ? first : provenAt);
   // `--since` selects exchanges by their requests, so a response is included only if the range begins before its request.
-  const began = millisOf(scope.cluster.connections.requestOfSlowResponse.get(from) ?? from) - QUICK_MILLIS;
+  const began = millisOf(scope.model.connections.requestOfSlowResponse.get(from) ?? from) - QUICK_MILLIS;
   let since = Math.floor(began / QUICK_MILLIS) * QUICK_MILLIS;
   let until = Math.ceil((Math.max(millisOf(last ?? end), millisOf(provenAt)) + RECOVERY_MILLIS) / 1000) * 1000;
   const chosen = scope.span;
@@ -157,9 +157,9 @@ function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidenc
 }
 
 /** Formats a time for `--since` or `--until`. The date is left out if the time is unambiguous without it. */
-function timeText(millis: number, { cluster, filter }: Scope): string {
+function timeText(millis: number, { model, filter }: Scope): string {
   const iso = new Date(millis).toISOString().replace(/\.?0{1,3}Z$/, 'Z');
-  if (elapsed(cluster.capture.start, cluster.capture.end) > UNAMBIGUOUS_MILLIS) return iso;
+  if (elapsed(model.capture.start, model.capture.end) > UNAMBIGUOUS_MILLIS) return iso;
   return iso.slice(iso.indexOf('T') + 1, filter?.options.localTime ? undefined : -1);
 }
 

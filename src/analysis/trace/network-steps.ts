@@ -10,7 +10,7 @@ import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../e
 import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
 import { stalls } from '../inference/network/paths.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { connectionsText } from './connection-steps.ts';
 import { connectionEventEntry, type Entry, type MergeRule, mergeRules } from './step.ts';
 
@@ -39,25 +39,24 @@ type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
  * connections without a readable request.
  */
 export function networkEntries(
-  cluster: Cluster,
+  model: Model,
   packets: PacketNames,
   alerts: Iterable<Ends & { alert: TlsAlert }>,
   isRead: (stream: number) => boolean,
 ): NetworkEntry[] {
-  const unread = tcpConnections(cluster).filter(
-    ({ stream, server, clientBytes }) =>
-      !isRead(stream) && (clientBytes === 0 ? isForKafka(cluster, server) : carriesKafka(cluster, server)),
+  const unread = tcpConnections(model).filter(
+    ({ stream, server, clientBytes }) => !isRead(stream) && (clientBytes === 0 ? isForKafka(model, server) : carriesKafka(model, server)),
   );
   return inOrder([
     ...[...alerts].flatMap(({ alert, ...ends }) => {
       const text = `TLS alert ${alert.name}: the ${alert.from} ${alert.words}`;
-      return carriesKafka(cluster, ends.server)
+      return carriesKafka(model, ends.server)
         ? entry(ends, ['alert', alert.from, alert.name], mergeRules.fault, alert.at, alert.at, (count) => times(text, count))
         : [];
     }),
     ...unread.flatMap(unreadEntries),
     // If the requests are readable, their own steps already distinguish a late response from a long poll.
-    ...stalls(cluster).flatMap((stall) => {
+    ...stalls(model).flatMap((stall) => {
       if (stall.kind === 'unanswered' && isRead(stall.stream)) return [];
       const mergeRule = stall.kind === 'unanswered' ? mergeRules.connect : mergeRules.fault;
       const foldedText = stallText(stall, `at least ${durationText(Math.floor(stall.millis / 1000) * 1000)}`);
@@ -70,7 +69,7 @@ export function networkEntries(
         connectionEvent: { text, notes: [], isStall },
       };
     }),
-    ...pathFaults(cluster).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
+    ...pathFaults(model).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
   ]);
 }
 

@@ -4,7 +4,7 @@ import { clientKey } from '../../contract/step-words.ts';
 import { isoTime } from '../../contract/time.ts';
 import { MAX_PAGE_STEP_TEXT } from '../../limits.ts';
 import { PacketNames } from '../../origin/instants.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { stepRows } from './rows.ts';
 import type { Tracer } from './tracer.ts';
 
@@ -12,9 +12,9 @@ import type { Tracer } from './tracer.ts';
 const ROW_CHARACTERS = 300;
 
 /** The steps that fit on the page. They are taken from the clients round-robin, so that a busy client can't crowd out the others. */
-export function pageSteps(tracer: Tracer, cluster: Cluster): PageSteps {
+export function pageSteps(tracer: Tracer, model: Model): PageSteps {
   // Use one unnamed capture, because the page must not contain file paths.
-  const all = stepRows(tracer, cluster, new PacketNames(['']));
+  const all = stepRows(tracer, model, new PacketNames(['']));
   const turns = [...indexed(all, clientKey).values()].flatMap((steps) => steps.map((step, turn) => ({ step, turn })));
   const kept = new Set<StepRow>();
   let room = MAX_PAGE_STEP_TEXT;

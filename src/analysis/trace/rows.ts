@@ -18,7 +18,7 @@ import { onlyBrokerOf } from '../inference/capture-point.ts';
 import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { lacksPackets } from '../inference/coverage.ts';
 import { stalls } from '../inference/network/paths.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import { SLOW_MILLIS } from './classify.ts';
 import { networkEntries } from './network-steps.ts';
 import { mergeRules, type Step } from './step.ts';
@@ -39,24 +39,24 @@ interface ClientSteps {
 }
 
 /** The steps of all clients in order of time. */
-export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames): StepRow[] {
-  const foreign = new Set(stalls(cluster).flatMap(({ kind, client }) => (kind === 'foreign-reset' ? hostOf(client) : [])));
-  const isOneCluster = !hasSeveralClusters(cluster);
+export function stepRows(tracer: Tracer, model: Model, packets: PacketNames): StepRow[] {
+  const foreign = new Set(stalls(model).flatMap(({ kind, client }) => (kind === 'foreign-reset' ? hostOf(client) : [])));
+  const isOneCluster = !hasSeveralClusters(model);
   const shown = new Map<string, string>();
-  const departed = new Map(departuresWithoutLeaving(cluster).map(({ connection, member }) => [connection.stream, member]));
+  const departed = new Map(departuresWithoutLeaving(model).map(({ connection, member }) => [connection.stream, member]));
   const findingNoOffsetAgain = new Set(tracer.clients.flatMap(({ merger }) => stepsFindingNoOffsetAgain(merger.steps)));
   const rowOf = ({ host, id: clientId }: ClientSteps['client'], step: Step): StepRow => {
     const { entry, first, last, count, servers } = step;
     const { client, server, apiKey, errorCode, isPending, transfer } = entry;
-    const waited = elapsed(first, cluster.capture.end);
+    const waited = elapsed(first, model.capture.end);
     const isLong = isPending && waited > (transfer?.waitMillis ?? 0) + SLOW_MILLIS;
     // A missing response is no error if the capture lacks packets, or for JoinGroup and SyncGroup, which wait for the rebalance.
-    const isOverdue = isLong && !lacksPackets(cluster) && !rebalanceApis.has(apiKey ?? -1);
+    const isOverdue = isLong && !lacksPackets(model) && !rebalanceApis.has(apiKey ?? -1);
     const traceFacts = {
       hasForeignResets: foreign.has(hostOf(client)),
       departed: step.memberStreams?.flatMap((stream) => departed.get(stream) ?? [])[0],
       lacksOffsetAgain: findingNoOffsetAgain.has(step),
-      onlyBroker: step.pauseMillis > 0 ? (onlyBrokerOf(cluster, { host })?.nodeId ?? null) : null,
+      onlyBroker: step.pauseMillis > 0 ? (onlyBrokerOf(model, { host })?.nodeId ?? null) : null,
     };
     const text = joined(
       '; ',
@@ -74,7 +74,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
       client,
       ...(host !== hostOf(client) && { clientHost: host }),
       server,
-      brokers: unique([...servers], (each) => String((isOneCluster ? brokerAt(cluster, serverAt(cluster, each)).nodeId : null) ?? each)),
+      brokers: unique([...servers], (each) => String((isOneCluster ? brokerAt(model, serverAt(model, each)).nodeId : null) ?? each)),
       apiName: apiKey === null ? null : codeName(apiNames, apiKey),
       errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
       maxLatencyMs: step.maxLatencyMillis,
@@ -86,7 +86,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
   };
   // A reconnect comes before the step of its connection, which has the same time.
   const rank = ({ entry }: Step) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
-  return [...tracer.clients, ...networkClients(tracer, cluster, packets)]
+  return [...tracer.clients, ...networkClients(tracer, model, packets)]
     .flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first) || rank(one.step) - rank(other.step))
     .map(({ client, step }) => rowOf(client, step));
@@ -127,13 +127,13 @@ function kindOf(
  * The network steps, by client. If the filter has options that only requests can match, it keeps the network faults of the clients with
  * matching requests, and of their hosts.
  */
-function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames): Iterable<ClientSteps> {
+function networkClients(tracer: Tracer, model: Model, packets: PacketNames): Iterable<ClientSteps> {
   const { clientByStream, stoppedAt, scope } = tracer;
   const chosenHosts = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
   const clients = new Map<TracedClient | string, ClientSteps>();
-  const alerts = tracer.alerts.map((each) => resolved(cluster, each));
-  const isRead = (stream: number) => clientByStream[stream] !== undefined || cluster.network.forwarded.has(stream);
-  for (const entry of networkEntries(cluster, packets, alerts, isRead)) {
+  const alerts = tracer.alerts.map((each) => resolved(model, each));
+  const isRead = (stream: number) => clientByStream[stream] !== undefined || model.network.forwarded.has(stream);
+  for (const entry of networkEntries(model, packets, alerts, isRead)) {
     const { stream, client, server, first, last, mergeRule } = entry;
     if (stoppedAt !== null && isAfter(first, stoppedAt)) break;
     const connection = { stream, client, server, fromStart: false };

@@ -97,7 +97,7 @@ export class Tracer {
     this.#apis = options.apis ?? 'all';
     this.#bytesLeft = options.maxBytes ?? MAX_TRACE_BYTES;
     this.#describer = new Describer(options);
-    this.#byClient = new PerCluster(scope.cluster.brokers, scope.cluster.limits, 'clients', MAX_CLIENTS);
+    this.#byClient = new PerCluster(scope.model.brokers, scope.model.limits, 'clients', MAX_CLIENTS);
   }
 
   exchange(decoded: DecodedExchange, origin: Origin, aborted: Transaction | null): void {
@@ -158,8 +158,8 @@ export class Tracer {
 
   /** Whether the steps may need a client's life cycle. After the memory limit, what a client does can still change its earlier steps. */
   follows(client: Client): boolean {
-    const { filter, cluster } = this.scope;
-    return this.stoppedAt === null ? filter?.head.clientId?.(client.id) !== false : cluster.profiles.of(client) !== undefined;
+    const { filter, model } = this.scope;
+    return this.stoppedAt === null ? filter?.head.clientId?.(client.id) !== false : model.profiles.of(client) !== undefined;
   }
 
   /** Whether the filter selects this connection as a whole: it tests only who connects and when, and the connection passes. */
@@ -224,8 +224,8 @@ export class Tracer {
     const previous = traced.client;
     // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
     const client = sender.id === null && previous !== null ? previous.client : sender;
-    const { filter, cluster } = this.scope;
-    if (previous?.client === client && !hasSeveralClusters(cluster)) return previous;
+    const { filter, model } = this.scope;
+    if (previous?.client === client && !hasSeveralClusters(model)) return previous;
     const known = this.#byClient.get(server, client);
     if (known === previous) return known;
     const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(client.id) !== false;
@@ -238,7 +238,7 @@ export class Tracer {
       pauseDetectors: new Map(),
       lastTransfer: null,
     };
-    current.lifeCycle ??= cluster.profiles.of(client)?.lifeCycle ?? null;
+    current.lifeCycle ??= model.profiles.of(client)?.lifeCycle ?? null;
     if (isWanted && known === undefined) {
       this.#byClient.set(server, client, current);
       this.clients.push(current);

@@ -136,7 +136,7 @@ export class RowPrinter<Row extends object> {
 
   /** What to say first about a result without rows. */
   #emptyLines({ scope }: Answered): string[] {
-    return this.#hasRows ? [] : undecryptedNote(scope.cluster.capture.record?.unread ?? [], this.#run);
+    return this.#hasRows ? [] : undecryptedNote(scope.model.capture.record?.unread ?? [], this.#run);
   }
 
   *#tableTexts({ printer, show, ...tables }: RowTables<Row>, found: Iterable<Row>, span: TimeSpan, answer: Answered): Generator<string> {

@@ -55,7 +55,7 @@ export function undecryptedNote(unread: readonly Unread[], run: Run): string[] {
 /** The message for a filter that matched nothing. Empty if something matched. */
 export function noMatchLines(scope: Scope, run: Run): string[] {
   const { filter } = scope;
-  const { record } = scope.cluster.capture;
+  const { record } = scope.model.capture;
   if (filter === null || !record?.packets || !scope.matchesNothing) return [];
   const isNameMissing = filter.misses.some(({ hasMatched }) => !hasMatched);
   return nothingMatches(filter, record, run, isNameMissing ? scope.missingGroupHints() : []);

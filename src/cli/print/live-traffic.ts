@@ -25,7 +25,7 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
     for (const row of rows) yield redactor?.row(row) ?? row;
   }
   const display = new LiveScreen(streams, parsed.interface === undefined, (record, columns, height) => {
-    answer.scope.cluster.forgetReplacedConnections();
+    answer.scope.model.forgetReplacedConnections();
     const query = answer.query(record);
     const rows = {
       flows: redacted(query.flows()),

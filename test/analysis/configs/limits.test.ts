@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Model } from '../../../src/analysis/model/model.ts';
 import { summary, timeline } from '../../../src/index.ts';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../../src/limits.ts';
 import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
@@ -10,7 +10,7 @@ import { alter, captureOf, describe, frame } from '../lab.ts';
 const LONG = 30_000;
 
 test('equal configs are stored once, and others up to MAX_CONFIG_TEXT', (t) => {
-  const { configs, limits } = new Cluster();
+  const { configs, limits } = new Model();
   const setOf = (value: string) => configs.sets.of([{ key: 'k', value, source: 5, isSensitive: false, type: 0, fallbacks: [] }]);
   t.is(setOf('a'), setOf('a'));
   const count = Math.floor(MAX_CONFIG_TEXT / (2 * LONG));
@@ -21,7 +21,7 @@ test('equal configs are stored once, and others up to MAX_CONFIG_TEXT', (t) => {
 
 test('distinct keys are stored up to MAX_CONFIG_BYTES', (t) => {
   const setOf = (length: number) =>
-    new Cluster().configs.sets.of(
+    new Model().configs.sets.of(
       Array.from({ length }, (_, at) => ({ key: `${at}`, value: '', source: 5, isSensitive: false, type: 0, fallbacks: [] })),
     );
   t.not(setOf(MAX_CONFIG_BYTES / 1250), null);

@@ -42,10 +42,10 @@ async function flowLines(capture: readonly ScriptedConnection[]): Promise<string
 }
 
 test('clients with a generic id are told apart by the group of their host, or by the topic that they write to', async (t) => {
-  const { cluster } = await modelOf(saramas);
-  const clients = [...cluster.clients.all()].filter(({ id }) => id === 'sarama');
+  const { model } = await modelOf(saramas);
+  const clients = [...model.clients.all()].filter(({ id }) => id === 'sarama');
   t.deepEqual(
-    byService(cluster, clients, (client) => client)
+    byService(model, clients, (client) => client)
       .map(({ name }) => messageText(name))
       .sort(),
     ['"sarama" on 10.0.1.20 (group "tax")', '"sarama" on 2 hosts (writes to "texts")', '"sarama" on 3 hosts (group "shipping")'],

@@ -17,8 +17,8 @@ test('each connection has one outcome, and those with a request belong to their 
     { ...connectionOnPort('app', 5), syn: 'ignored', closedAt: 5, retransmissions: 2 },
   );
   const pass = analysisPass(new Scope(null), allReaders);
-  const cluster = pass.observer.snapshot(await observe(captureInputs(capture), {}, pass));
-  const outcomes = tcpConnections(cluster).map(({ outcome }) => outcome);
+  const model = pass.observer.snapshot(await observe(captureInputs(capture), {}, pass));
+  const outcomes = tcpConnections(model).map(({ outcome }) => outcome);
   t.deepEqual(outcomes, ['closed-by-client', 'closed-by-server', 'open', 'refused', 'unanswered']);
-  t.deepEqual(connectionsOf(cluster, cluster.clients.of('app', '10.0.0.9')), tcpConnections(cluster).slice(0, 3));
+  t.deepEqual(connectionsOf(model, model.clients.of('app', '10.0.0.9')), tcpConnections(model).slice(0, 3));
 });

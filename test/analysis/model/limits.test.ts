@@ -1,6 +1,6 @@
 import test from 'ava';
 import { BoundedMap, Limits } from '../../../src/analysis/model/bounded.ts';
-import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Model } from '../../../src/analysis/model/model.ts';
 import {
   MAX_BROKER_ADDRESSES,
   MAX_CLIENTS,
@@ -21,7 +21,7 @@ import { captureOf, describe } from '../lab.ts';
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 const server = new Server('10.0.0.1:9092');
 const origin = {
-  client: new Cluster().clients.of('app', '10.0.0.9'),
+  client: new Model().clients.of('app', '10.0.0.9'),
   endpoint: '10.0.0.9:1',
   principal: null,
   server,
@@ -43,7 +43,7 @@ const details = {
 };
 const state = { leader: 1, leaderEpoch: 0, isr: [1], replicas: [1], since: at, server };
 
-const stores: readonly (readonly [what: string, limit: number, add: (cluster: Cluster, n: number) => unknown])[] = [
+const stores: readonly (readonly [what: string, limit: number, add: (model: Model, n: number) => unknown])[] = [
   ['clients', MAX_CLIENTS, ({ clients }, n) => clients.of(`${n}`, 'h')],
   ['clients', MAX_STORE_TEXT / 10_000, ({ clients }, n) => clients.of(`${n}`.padEnd(9998), 'h')],
   ['request counts of single clients', MAX_PROFILES, ({ clients, requests }, n) => requests.ofClient(clients.of(`${n}`, 'h'))],
@@ -76,11 +76,11 @@ const stores: readonly (readonly [what: string, limit: number, add: (cluster: Cl
 
 for (const [what, limit, add] of stores) {
   test(`${limit} ${what} are kept, and further ones are reported`, (t) => {
-    const cluster = new Cluster();
-    for (let n = 0; n < limit; n++) add(cluster, n);
-    t.is(cluster.limits.dropped.size, 0);
-    for (const n of [limit, limit + 1]) add(cluster, n);
-    t.deepEqual([...cluster.limits.dropped], [[what, 2]]);
+    const model = new Model();
+    for (let n = 0; n < limit; n++) add(model, n);
+    t.is(model.limits.dropped.size, 0);
+    for (const n of [limit, limit + 1]) add(model, n);
+    t.deepEqual([...model.limits.dropped], [[what, 2]]);
   });
 }
 
@@ -91,13 +91,13 @@ test('a full map drops its oldest entries, and goes on updating the others', (t)
 });
 
 test('times are measured for a limited number of API keys', (t) => {
-  const { requests } = new Cluster();
+  const { requests } = new Model();
   const apis = Array.from({ length: MAX_MEASURED_APIS + 1 }, (_, apiKey) => requests.ofApi(apiKey));
   t.is(apis.filter(({ times }) => times !== null).length, MAX_MEASURED_APIS);
 });
 
 test("the count of a client's busiest minute is capped at MAX_WINDOW_REQUESTS", (t) => {
-  const { busiest } = new Cluster().requests.ofConfigClient('app');
+  const { busiest } = new Model().requests.ofConfigClient('app');
   for (let n = 0; n <= MAX_WINDOW_REQUESTS; n++) busiest.add(at);
   t.is(busiest.most, MAX_WINDOW_REQUESTS);
 });

@@ -46,7 +46,7 @@ const cases: Record<string, [connections: ScriptedConnection[], leader: number, 
 
 for (const [about, [connections, leader, isr, replicas, changes]] of Object.entries(cases))
   test(`the state of a partition after Metadata about ${about}`, async (t) => {
-    const { topics } = (await modelOf(connections)).cluster;
+    const { topics } = (await modelOf(connections)).model;
     const state = topics.partition('orders', 0);
     t.deepEqual([state?.leader, state?.isr, state?.replicas, topics.changes.size], [leader, isr, replicas, changes]);
   });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { ClusterReader } from '../../../src/analysis/read/cluster-reader.ts';
+import { ModelBuilder } from '../../../src/analysis/read/model-builder.ts';
 import { Session } from '../../../src/analysis/read/session.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Server } from '../../../src/origin/server.ts';
@@ -27,7 +27,7 @@ for (const [sessionLifetimeMs, errorCode, lifetimeMillis] of [
       saslHandshake(1, 'PLAIN'),
       { ...login, response: { ...login.response, sessionLifetimeMs: sessionLifetimeMs as number } },
     ];
-    const reader = new ClusterReader(
+    const builder = new ModelBuilder(
       [
         {
           every({ session }) {
@@ -37,7 +37,7 @@ for (const [sessionLifetimeMs, errorCode, lifetimeMillis] of [
       ],
       new Scope(null),
     );
-    await observe([captureOf({ script })], reader);
+    await observe([captureOf({ script })], builder);
     t.is(told, lifetimeMillis);
   });
 }

@@ -30,7 +30,7 @@ for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
       if (each.linked.symptoms.length === 0) t.deepEqual(unstatedNames(each), [], '`about` lacks what the text names');
     }
     const linked = analysis.map((each) => each.linked);
-    const shown = fold(scope.cluster, linked).flatMap(({ members }) => members);
+    const shown = fold(scope.model, linked).flatMap(({ members }) => members);
     t.true(
       linked.every((each) => each.cause !== null || shown.includes(each)),
       'tables leave out a root finding',

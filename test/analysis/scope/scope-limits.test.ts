@@ -9,10 +9,10 @@ import { TOPIC } from '../../../src/protocol/schema/enums.ts';
 import { connectionFrom } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 
-function originIn({ cluster }: Scope): Origin {
+function originIn({ model }: Scope): Origin {
   const at = { capture: 0, number: 1, seconds: 0, nanos: 0, fine: false };
   return {
-    client: cluster.clients.of('a', '10.0.0.9'),
+    client: model.clients.of('a', '10.0.0.9'),
     endpoint: '10.0.0.9:1',
     principal: null,
     server: new Server('10.0.0.1:9092'),
@@ -25,16 +25,16 @@ function originIn({ cluster }: Scope): Origin {
 
 test('the chosen topic gets a flow after others have taken all', (t) => {
   const scope = new Scope(new Filter({ topic: 'orders' }));
-  const flowOf = (topic: string) => scope.cluster.traffic.requested(originIn(scope), 'producer', topic, false, 0);
+  const flowOf = (topic: string) => scope.model.traffic.requested(originIn(scope), 'producer', topic, false, 0);
   for (let at = 0; at < MAX_FLOWS; at++) flowOf(`t${at}`);
   t.is(flowOf('late'), null);
   t.not(flowOf('orders'), null);
-  t.is(scope.cluster.limits.dropped.size, 0);
+  t.is(scope.model.limits.dropped.size, 0);
 });
 
 test('the configs of the chosen topic are kept after others have filled the store', (t) => {
   const scope = new Scope(new Filter({ topic: 'orders' }));
-  const { configs } = scope.cluster;
+  const { configs } = scope.model;
   const isKept = (name: string) => {
     configs.setCurrentResource({ type: TOPIC, name }, originIn(scope));
     return (

@@ -68,7 +68,7 @@ test('the properties of filters hold for a slow consumer', async (t) => {
 });
 
 test('a full store drops what was asked for last, and reports only that', (t) => {
-  const { limits } = new Scope(new Filter({ topic: 'a*' })).cluster;
+  const { limits } = new Scope(new Filter({ topic: 'a*' })).model;
   const list = new BoundedList<{ topic: string }>(limits, 'things', 2);
   const push = (...topics: string[]) => {
     for (const topic of topics) list.push({ topic });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Model } from '../../../src/analysis/model/model.ts';
 import { summary } from '../../../src/index.ts';
 import { MAX_STORE_TEXT } from '../../../src/limits.ts';
 import { Server } from '../../../src/origin/server.ts';
@@ -183,7 +183,7 @@ test('--redact leaves no name in an account', async (t) => {
 });
 
 test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it the oldest members are dropped', (t) => {
-  const { groups, clients, limits } = new Cluster();
+  const { groups, clients, limits } = new Model();
   const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
   const origin = {
     client: clients.of('worker', ''),

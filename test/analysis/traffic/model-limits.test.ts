@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Model } from '../../../src/analysis/model/model.ts';
 import { Retries } from '../../../src/analysis/model/retries.ts';
 import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
 import { sumOf } from '../../../src/base/collections.ts';
@@ -18,7 +18,7 @@ import { noBatches } from '../../../src/protocol/decode/records/batch-headers.ts
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
 const origin: Origin = {
-  client: new Cluster().clients.of('app', 'h'),
+  client: new Model().clients.of('app', 'h'),
   endpoint: 'h:1',
   principal: null,
   server: new Server('s:1'),
@@ -31,7 +31,7 @@ const origin: Origin = {
 const topic = 't'.repeat(99 * 256);
 
 test('flows beyond MAX_FLOWS are refused and reported', (t) => {
-  const { traffic, limits } = new Cluster();
+  const { traffic, limits } = new Model();
   for (let serial = 0; serial <= MAX_FLOWS / 100; serial++)
     traffic.requested({ ...origin, client: { ...origin.client, serial } }, 'producer', topic, false, 1);
   t.deepEqual([...limits.dropped.values()], [1]);
@@ -39,14 +39,14 @@ test('flows beyond MAX_FLOWS are refused and reported', (t) => {
 });
 
 test('partitions beyond MAX_TRAFFIC_PARTITIONS are refused and reported', (t) => {
-  const { traffic, limits } = new Cluster();
+  const { traffic, limits } = new Model();
   for (let partition = 0; partition <= MAX_TRAFFIC_PARTITIONS / 100; partition++)
     traffic.watermarks({ origin, topic, partition, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 });
   t.deepEqual([...limits.dropped.values()], [1]);
 });
 
 test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
-  const { offsets, limits } = new Cluster();
+  const { offsets, limits } = new Model();
   const event = { origin, group: 'g', topic: 't', partition: 0, offset: 1 };
   for (let producerId = 0; producerId <= MAX_COMMITTED_OFFSETS; producerId++)
     offsets.committedInTransaction({ producerId, producerEpoch: 0 }, event);
@@ -90,8 +90,8 @@ test('a counter takes times in any order', (t) => {
 });
 
 test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its client moved on, but never the last one', (t) => {
-  const cluster = new Cluster();
-  const { fetchers, producers, limits } = cluster;
+  const model = new Model();
+  const { fetchers, producers, limits } = model;
   const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
   const stopped = fetchers.began(-1, { ...round, origin: { ...origin, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
@@ -107,7 +107,7 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
       logStartOffset: 0,
       baseOffset: 0,
     });
-    cluster.forgetReplacedConnections();
+    model.forgetReplacedConnections();
   }
   t.deepEqual([fetchers.all().length, producers.senders.size, limits.dropped.size], [12, 11, 0]);
   t.is(fetchers.all()[0], stopped);

@@ -11,14 +11,14 @@ import { captureOf, type ScriptedConnection } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { abort, add, CONCURRENT, commit, FENCED, INVALID_STATE, init, job, markers, OLD_EPOCH, read, write } from '../transaction-lab.ts';
 
-async function clusterOf(connections: readonly ScriptedConnection[]) {
+async function modelOf(connections: readonly ScriptedConnection[]) {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs([captureOf(...connections)]), {}, answer);
-  return answer.scope.cluster;
+  return answer.scope.model;
 }
 
 async function countsOf(connections: readonly ScriptedConnection[]) {
-  const { transactions, clients } = await clusterOf(connections);
+  const { transactions, clients } = await modelOf(connections);
   return Object.values(transactions.countsOf(clients.of('job', '10.0.0.9')) ?? {});
 }
 
@@ -138,9 +138,9 @@ const uncommittedReads: Record<string, [script: ReturnType<typeof reads>[], abor
 
 for (const [name, [script, aborted]] of Object.entries(uncommittedReads)) {
   test(`the producer's aborts show what read_uncommitted got: ${name}`, async (t) => {
-    const cluster = await clusterOf([tenTransactions, reader(...script)]);
+    const model = await modelOf([tenTransactions, reader(...script)]);
     t.deepEqual(
-      positionsOf(cluster).map((position) => abortedRecordsRead(cluster, position)),
+      positionsOf(model).map((position) => abortedRecordsRead(model, position)),
       [aborted],
     );
   });

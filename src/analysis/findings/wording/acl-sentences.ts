@@ -19,7 +19,7 @@ import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Finding, Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 
@@ -35,11 +35,11 @@ export const UNKNOWN_USER = plain("the client's login is not in the capture, so 
 const SOME_ACLS = plain('the capture shows only some of the ACLs');
 
 /** Null where the resource's name isn't known. */
-export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
-  const access = refusedAccess(cluster, failure);
+export function refusalOf(model: Model, failure: Failure): Refusal | null {
+  const access = refusedAccess(model, failure);
   if (access === null || (access.typeName === 'TOPIC' && failure.isForUnnamedTopic)) return null;
   const { server, first } = failure.origin;
-  const acls = accessControlAt(cluster, server).aclsOn(access, { at: first });
+  const acls = accessControlAt(model, server).aclsOn(access, { at: first });
   const ofOneUser = access.principal === null ? acls.filter((acl) => mismatchesOf(acl, access).join() === 'principal') : [];
   return { ...authorize(acls, access), failure, access, ofOneUser };
 }
@@ -56,7 +56,7 @@ interface Explanation extends Pick<Finding, 'probableCause'> {
 }
 
 /** Why a request was refused. No sentences if the capture shows no ACLs. */
-export function explainRefusal(cluster: Cluster, refusal: Refusal): Explanation {
+export function explainRefusal(model: Model, refusal: Refusal): Explanation {
   const { outcome, acl } = refusal;
   if (outcome === 'denied') return { acl, sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`] };
   const [denial, ...others] = possibleDenials(refusal);
@@ -69,16 +69,16 @@ export function explainRefusal(cluster: Cluster, refusal: Refusal): Explanation 
     ];
     return { acl: denial, sentences };
   }
-  return acl === undefined ? explainNoMatch(cluster, refusal) : explainFailedAllow(cluster, refusal, acl);
+  return acl === undefined ? explainNoMatch(model, refusal) : explainFailedAllow(model, refusal, acl);
 }
 
-function explainFailedAllow(cluster: Cluster, { failure: { origin, latest }, access }: Refusal, acl: Acl): Explanation {
+function explainFailedAllow(model: Model, { failure: { origin, latest }, access }: Refusal, acl: Acl): Explanation {
   const explained = (fact: Message, probableCause?: Message) => ({
     acl,
     sentences: [message`an ACL ${grantMessage(acl)}`, fact],
     probableCause,
   });
-  const periods = accessControlAt(cluster, origin.server).acls.periodsOf(acl);
+  const periods = accessControlAt(model, origin.server).acls.periodsOf(acl);
   const isJustCreated = periods.some(
     ({ isChange, entry, first }) =>
       isChange && entry !== null && elapsed(first, origin.first) >= 0 && elapsed(first, latest.first) < PROPAGATION_MILLIS,
@@ -86,15 +86,15 @@ function explainFailedAllow(cluster: Cluster, { failure: { origin, latest }, acc
   if (isJustCreated) return explained(message`it had just been created`, message`the broker had not applied the ACL yet`);
   if (!periods.some(({ first }) => elapsed(first, origin.first) >= 0))
     return explained(message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
-  return showsAllAclsOn(cluster, origin.server, access)
+  return showsAllAclsOn(model, origin.server, access)
     ? explained(message`no listed ACL denies that`)
     : explained(SOME_ACLS, message`a DENY that the capture does not show overrides the ACL`);
 }
 
-function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access, ofOneUser }: Refusal): Explanation {
-  const { acls } = accessControlAt(cluster, origin.server);
+function explainNoMatch(model: Model, { outcome, failure: { origin }, access, ofOneUser }: Refusal): Explanation {
+  const { acls } = accessControlAt(model, origin.server);
   if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
-  const isComplete = showsAllAclsOn(cluster, origin.server, access);
+  const isComplete = showsAllAclsOn(model, origin.server, access);
   const caveat = !isComplete && SOME_ACLS;
   if (ofOneUser.length > 0) {
     const users = say.listed(ofOneUser.map(({ principal }) => say.principal(principal)));

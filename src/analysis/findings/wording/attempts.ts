@@ -2,19 +2,19 @@ import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { brokersOnHost, type Connection, isProxyHeader, isTls } from '../../entities/connections.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../say.ts';
 
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
-export function attemptsSentence(cluster: Cluster, alike: NonEmpty<Connection>): Message {
+export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
   const hosts = unique(alike, ({ host }) => host).map(say.host);
-  return message`${say.counted(alike.length, 'connection')} from ${say.listed(hosts)} to ${say.listener(cluster, alike[0].server)}: ${outcomeText(alike)}`;
+  return message`${say.counted(alike.length, 'connection')} from ${say.listed(hosts)} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
 }
 
 /** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
-export function brokerHostSentence(cluster: Cluster, alike: NonEmpty<Connection>): Message | false {
+export function brokerHostSentence(model: Model, alike: NonEmpty<Connection>): Message | false {
   const [{ broker, server }] = alike;
-  const sources = unique(alike, ({ host }) => host).map((host) => brokersOnHost(cluster, host));
+  const sources = unique(alike, ({ host }) => host).map((host) => brokersOnHost(model, host));
   if (sources.some(({ length }) => length === 0)) return false;
   const mayBeController = broker.nodeId === null && hasKafkaPort(server.address);
   return say.joined(

@@ -8,7 +8,7 @@ import { codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.t
 import { type Batch, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import type { Override } from '../../inference/configs/overrides.ts';
 import { caveatOfChange } from '../../inference/configs/unused-values.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 
@@ -130,8 +130,8 @@ export function overriddenSentence(overrides: readonly Override[]): Message {
 }
 
 /** Says why the values that changes set may not count: one sentence for each reason. */
-export function caveatSentences(changes: readonly ConfigChange[], cluster: Cluster): Message[] {
-  return Array.from(indexed(changes, (change) => caveatOfChange(change, cluster))).flatMap(([caveat, some]) =>
+export function caveatSentences(changes: readonly ConfigChange[], model: Model): Message[] {
+  return Array.from(indexed(changes, (change) => caveatOfChange(change, model))).flatMap(([caveat, some]) =>
     caveat === null ? [] : [message`note on ${keysMessage(some)}: ${plain(caveat)}`],
   );
 }

@@ -7,7 +7,7 @@ import { elapsed, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { isLevelInDoubt, isMissing, mayBeOfOldTopic, type Outcome, outcomesOf } from '../../inference/configs/outcomes.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { resourcesMessage } from './config-changes.ts';
@@ -16,8 +16,8 @@ import { resourcesMessage } from './config-changes.ts';
 const MAX_LISTED = 2;
 
 /** How long changes held, and the values at the end of the capture. With `shouldNameAuthor`, also who replaced the new values. */
-export function outcomeSentences(cluster: Cluster, changes: readonly ConfigChange[], shouldNameAuthor = true): Sentences {
-  return [heldSentence(changes, shouldNameAuthor), ...endSentences(cluster, changes)];
+export function outcomeSentences(model: Model, changes: readonly ConfigChange[], shouldNameAuthor = true): Sentences {
+  return [heldSentence(changes, shouldNameAuthor), ...endSentences(model, changes)];
 }
 
 /** The clients that {@link outcomeSentences} names. */
@@ -53,19 +53,19 @@ function heldSentence(changes: readonly ConfigChange[], shouldNameAuthor: boolea
 }
 
 /** The values at the end of the capture. Unknown ones are left out, such as that of a key which DescribeConfigs doesn't return. */
-export function endSentences(cluster: Cluster, changes: readonly ConfigChange[]): Sentences {
-  const all = outcomesOf(cluster, changes).filter(({ last }) => !isMissing(last, cluster) && !isLevelInDoubt(last, cluster));
+export function endSentences(model: Model, changes: readonly ConfigChange[]): Sentences {
+  const all = outcomesOf(model, changes).filter(({ last }) => !isMissing(last, model) && !isLevelInDoubt(last, model));
   const [deleted, existing] = [all.filter(({ deletedAt }) => deletedAt !== null), all.filter(({ deletedAt }) => deletedAt === null)];
-  const known = existing.filter(({ last }) => !last.isUnordered && !mayBeOfOldTopic(last, cluster));
+  const known = existing.filter(({ last }) => !last.isUnordered && !mayBeOfOldTopic(last, model));
   return [
-    known.length > 0 && valuesAtEnd(cluster, known),
+    known.length > 0 && valuesAtEnd(model, known),
     existing.some(({ last }) => last.isUnordered) &&
       message`two captures have different writes within seconds, and their clocks may differ, so it is unknown which write was the last`,
     deletionSentence(deleted),
   ];
 }
 
-function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
+function valuesAtEnd(model: Model, outcomes: readonly Outcome[]): Message {
   const ends = grouped(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(([outcome]) => outcome);
   const most = ends.some(({ byBroker }) => byBroker.length > 0) ? 1 : MAX_LISTED;
   const isListed = ends.length <= most && unique(ends, ({ change }) => change.key).length === ends.length;
@@ -74,7 +74,7 @@ function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
     // What a deleted default for all brokers leaves in effect is up to each broker.
     const isDeleted = only !== undefined && isClusterDefault(only.change.resource) && only.end.isSet === false;
     const times = outcomes.map(({ change }) => change.at);
-    return message`${noFurtherChange(cluster, times)}${only && !isDeleted ? message` (last value: ${endMessage(only)})` : ''}`;
+    return message`${noFurtherChange(model, times)}${only && !isDeleted ? message` (last value: ${endMessage(only)})` : ''}`;
   }
   if (isListed) {
     const values = ends.map(
@@ -98,7 +98,7 @@ function valuesAtEnd(cluster: Cluster, outcomes: readonly Outcome[]): Message {
 }
 
 /** A sentence on the time after the last of some changes. It claims no more, because a request outside the capture may have undone them. */
-export function noFurtherChange({ capture }: Cluster, changes: readonly PacketPosition[]): Message {
+export function noFurtherChange({ capture }: Model, changes: readonly PacketPosition[]): Message {
   const millis = elapsed(spanOf(changes).last, capture.end);
   const rest = millis < 1000 ? plain('less than 1 s') : say.duration(millis);
   return message`no further change was seen before the capture ended${Number.isNaN(millis) ? '' : message` ${rest} later`}`;

@@ -15,7 +15,7 @@ import { configsOfError } from '../../../protocol/schema/deciding-configs.ts';
 import { BROKER, codeName, configSources, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Topic } from '../../entities/topics.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Finding } from '../rule.ts';
 import * as say from '../say.ts';
 import { resourcesMessage } from './config-changes.ts';
@@ -35,10 +35,10 @@ export function sourcedMessage(
 }
 
 /** Returns the finding with added sentences on the value and source of each config in its `showValuesOf` that the capture has. */
-export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
+export function withConfigValues(model: Model, finding: Finding): Finding {
   const { first, proof, server, about, text, showValuesOf = [] } = finding;
-  if (showValuesOf.length === 0 || cluster.configs.resources().next().done) return finding;
-  const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server };
+  if (showValuesOf.length === 0 || model.configs.resources().next().done) return finding;
+  const place = { model, at: first !== null && 'number' in first ? first : (proof ?? undefined), server };
   const known = [...new Set(showValuesOf)]
     .map((key) => ({ key, sentences: valueSentences(key, about.topics ?? [], place) }))
     .filter(({ sentences }) => sentences.length > 0);
@@ -53,10 +53,10 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
  * The values that the configs which decide an error had when it began. `failures` have one API and one error code. If they have one topic,
  * the caller names it.
  */
-export function errorConfigSentences(cluster: Cluster, failures: NonEmpty<Failure>): Message[] {
+export function errorConfigSentences(model: Model, failures: NonEmpty<Failure>): Message[] {
   const [{ origin, code }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
-  const place = { cluster, at: origin.last, server: origin.server };
+  const place = { model, at: origin.last, server: origin.server };
   const isTopicNamed = new Set(topics).size === 1;
   return configsOfError(origin.apiKey, code).flatMap((key) => valueSentences(key, topics, place, isTopicNamed));
 }
@@ -70,7 +70,7 @@ function withFallback(key: string): string[] {
 }
 
 interface Place {
-  readonly cluster: Cluster;
+  readonly model: Model;
   readonly at: PacketPosition | undefined;
   readonly server: Server | undefined;
 }
@@ -96,10 +96,10 @@ function valueSentences(key: string, topics: readonly Topic[], place: Place, isT
 
 /** A sentence on the value at the broker that responded, or else the cluster default, or else the value at another broker. */
 function brokerSentences(key: string, place: Place): Message[] {
-  const { cluster, server } = place;
-  const own = server === undefined ? undefined : cluster.configs.ofBrokerAt(server);
-  const [some] = cluster.configs.resources(BROKER);
-  for (const resource of [own, cluster.configs.get(BROKER, ''), some]) {
+  const { model, server } = place;
+  const own = server === undefined ? undefined : model.configs.ofBrokerAt(server);
+  const [some] = model.configs.resources(BROKER);
+  for (const resource of [own, model.configs.get(BROKER, ''), some]) {
     const value = resource && valueAt(resource, key, place);
     if (value) return [message`for ${resourcesMessage([{ resource }])}, ${say.configKey(key)} was ${value}`];
   }
@@ -107,16 +107,16 @@ function brokerSentences(key: string, place: Place): Message[] {
 }
 
 function valueAt(resource: Resource, key: string, place: Place): Message | null {
-  const { cluster, at, server } = place;
-  if (cluster.configs.history.secrecy.isSecret(resource.type, key)) return null;
+  const { model, at, server } = place;
+  if (model.configs.history.secrecy.isSecret(resource.type, key)) return null;
   // A change whose request was not captured happened at an unknown time between two responses. In between, use the new value.
-  const next = at && cluster.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, at));
-  const state = cluster.configs.valueAt(resource, key, next?.by === null && at && isAfter(at, next.notBefore) ? next.notAfter : at, server);
+  const next = at && model.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, at));
+  const state = model.configs.valueAt(resource, key, next?.by === null && at && isAfter(at, next.notBefore) ? next.notAfter : at, server);
   return state && sourcedMessage(resource, key, state, whenSeen(resource, key, state.value, place));
 }
 
 /** A remark on when the value was observed, if that was only after the finding or long before it; otherwise null. */
-function whenSeen({ type, name }: Resource, key: string, value: string, { cluster: { configs }, at, server }: Place): Message | null {
+function whenSeen({ type, name }: Resource, key: string, value: string, { model: { configs }, at, server }: Place): Message | null {
   const resource = configs.get(type, name, server);
   if (at === undefined || resource === undefined) return null;
   const changes = configs.history.changesOf(resource, key, server).filter(({ to }) => isSameValue(to.value, value));

@@ -17,7 +17,7 @@ import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
 import { assignorOf } from '../../inference/groups/assignors.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { creationsAndDeletions, replacementAt } from '../../inference/requests/replacements.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import * as say from '../say.ts';
 import { missingCoordinatorSentence } from './coordinators.ts';
@@ -41,19 +41,19 @@ export interface Hint {
 }
 
 /** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
-export function hintOf(cluster: Cluster, failure: Failure, last: PacketPosition): Hint | null {
+export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hint | null {
   const { code, origin, resource, details, broker, topic, group } = failure;
-  const missing = missingCoordinator(cluster, failure);
+  const missing = missingCoordinator(model, failure);
   if (missing !== null) return { sentence: missingCoordinatorSentence(missing) };
-  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(cluster, failure);
-  if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(cluster, group, last);
+  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(model, failure);
+  if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(model, group, last);
   if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (code === INVALID_TIMESTAMP) return timestampHint(details.message, failure.first);
   if (resource === null) return null;
   if (code === INVALID_TOPIC) return invalidNameHint(resource.name, origin.apiKey);
   if (code === UNKNOWN_TOPIC && topic !== null) {
-    const [byName] = failure.isForUnnamedTopic ? sameErrorsByName(cluster, failure) : [];
-    return unknownTopicHint(cluster, byName?.topic ?? topic, failure.first, last);
+    const [byName] = failure.isForUnnamedTopic ? sameErrorsByName(model, failure) : [];
+    return unknownTopicHint(model, byName?.topic ?? topic, failure.first, last);
   }
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
   if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
@@ -98,15 +98,15 @@ function inBothPlaces(sentence: Message): Hint {
   return { sentence, ofRefusalRow: sentence };
 }
 
-function assignorHint(cluster: Cluster, group: Group, at: PacketPosition): Hint | null {
-  const assignor = assignorOf(cluster, group, at);
+function assignorHint(model: Model, group: Group, at: PacketPosition): Hint | null {
+  const assignor = assignorOf(model, group, at);
   if (assignor === null) return null;
   const uses = message`${assignor.isLater ? 'later used' : 'uses'} the assignor ${say.quoted(assignor.name)}`;
   return { sentence: message`the member has no assignor or protocol type in common with the group, which ${uses}` };
 }
 
 /** A broker creates the internal topic on demand, which fails while there are too few brokers (`AutoTopicCreationManager`). */
-function coordinatorHint(cluster: Cluster, failure: Failure): Hint | null {
+function coordinatorHint(model: Model, failure: Failure): Hint | null {
   const { server } = failure.origin;
   const isForTransactions = failure.details.transactionalId !== null;
   // A share coordinator (KIP-932) has another internal topic.
@@ -114,12 +114,12 @@ function coordinatorHint(cluster: Cluster, failure: Failure): Hint | null {
   const [topic, key] = isForTransactions
     ? (['__transaction_state', 'transaction.state.log.replication.factor'] as const)
     : (['__consumer_offsets', 'offsets.topic.replication.factor'] as const);
-  const own = cluster.configs.ofBrokerAt(server);
-  const factor = Number((own && cluster.configs.valueAt(own, key, undefined, server))?.value ?? configKey(BROKER, key)?.default);
-  const brokers = brokerCount(cluster);
-  const hasTooFewBrokers = brokers > 0 && brokers < factor && cluster.topics.partitionCount(topic, server) === null;
+  const own = model.configs.ofBrokerAt(server);
+  const factor = Number((own && model.configs.valueAt(own, key, undefined, server))?.value ?? configKey(BROKER, key)?.default);
+  const brokers = brokerCount(model);
+  const hasTooFewBrokers = brokers > 0 && brokers < factor && model.topics.partitionCount(topic, server) === null;
   // The topic exists if a coordinator served others. After a recovery, it may have been created later.
-  const exists = failure.recovered === null && hasServed(cluster, failure.broker, isForTransactions ? transactionApis : groupApis);
+  const exists = failure.recovered === null && hasServed(model, failure.broker, isForTransactions ? transactionApis : groupApis);
   return {
     sentence: message`a coordinator is the leader of a partition of the internal topic ${topic}`,
     probableCause:
@@ -131,26 +131,26 @@ function coordinatorHint(cluster: Cluster, failure: Failure): Hint | null {
 }
 
 /** Whether any broker of the same cluster responded to one of these APIs without an error. */
-function hasServed(cluster: Cluster, { clusterId }: Broker, apis: ReadonlySet<number>): boolean {
-  return [...cluster.profiles.all()].some(({ served }) =>
+function hasServed(model: Model, { clusterId }: Broker, apis: ReadonlySet<number>): boolean {
+  return [...model.profiles.all()].some(({ served }) =>
     [...(served ?? [])].some(
       ([server, versions]) =>
-        [...apis].some((apiKey) => versions.get(apiKey) !== undefined) && brokerAt(cluster, server).clusterId === clusterId,
+        [...apis].some((apiKey) => versions.get(apiKey) !== undefined) && brokerAt(model, server).clusterId === clusterId,
     ),
   );
 }
 
-function unknownTopicHint(cluster: Cluster, topic: Topic, first: PacketPosition, last: PacketPosition): Hint {
+function unknownTopicHint(model: Model, topic: Topic, first: PacketPosition, last: PacketPosition): Hint {
   const ofRefusalRow = message`the broker has no topic of this name: misspelt, deleted, or of another cluster`;
-  if ([first, last].some((at) => replacementAt(cluster, topic, at)))
+  if ([first, last].some((at) => replacementAt(model, topic, at)))
     return { sentence: message`the topic had been deleted, and was created again later`, ofRefusalRow };
   const since = topic.stateOf(0)?.since;
-  const latest = creationsAndDeletions(cluster)
+  const latest = creationsAndDeletions(model)
     .get(topic)
     ?.findLast(({ origin }) => isAfter(last, origin.first));
   const isListedAgain = since !== undefined && latest !== undefined && isAfter(since, latest.origin.last);
   if (latest?.kind === 'topic-deleted' && !isListedAgain) return { sentence: message`the topic had been deleted`, ofRefusalRow };
-  const creation = creations(cluster).get(topic)?.at(-1);
+  const creation = creations(model).get(topic)?.at(-1);
   if (creation && isAfter(creation.origin.first, last) && !(since && isAfter(first, since)))
     return {
       sentence: message`the topic did not exist yet, and was created later`,

@@ -1,13 +1,13 @@
 import { type Message, message } from '../../../contract/message.ts';
 import { withSharedId } from '../../inference/consumers/consumers.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../say.ts';
 
 /** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
-export function memberName(cluster: Cluster, member: Member): Message {
+export function memberName(model: Model, member: Member): Message {
   const { client, endpoint } = member.latest;
-  return withSharedId(cluster).has(member)
+  return withSharedId(model).has(member)
     ? message`${client.id === null ? '' : 'client '}${say.clientId(client.id)} (${say.endpoint(endpoint)})`
     : say.client(client);
 }

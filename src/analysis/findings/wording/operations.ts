@@ -15,7 +15,7 @@ import type { Operation } from '../../entities/operations.ts';
 import type { AnyResource } from '../../entities/resources.ts';
 import { addedPartitionsInUse } from '../../inference/producers/added-partitions.ts';
 import { accessOutcome } from '../../inference/requests/access-outcomes.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
 import * as say from '../say.ts';
@@ -28,20 +28,20 @@ import { resourcesOf } from './resources.ts';
 const MAX_DESCRIBED = 4;
 
 /** One finding for the operations of each combination of client, principal, API and cluster. */
-export function operationFindings(cluster: Cluster, operations: readonly Operation[]): Finding[] {
-  const senderOf = ({ client, principal, apiKey, server }: Origin) => [client.serial, principal, apiKey, clusterIdOf(cluster, server)];
-  return grouped(operations, ({ origin }) => senderOf(origin)).map((own) => operationFinding(cluster, own));
+export function operationFindings(model: Model, operations: readonly Operation[]): Finding[] {
+  const senderOf = ({ client, principal, apiKey, server }: Origin) => [client.serial, principal, apiKey, clusterIdOf(model, server)];
+  return grouped(operations, ({ origin }) => senderOf(origin)).map((own) => operationFinding(model, own));
 }
 
 /** The finding for operations of one client in one cluster. */
-export function operationFinding(cluster: Cluster, operations: NonEmpty<Operation>): Finding {
+export function operationFinding(model: Model, operations: NonEmpty<Operation>): Finding {
   const origins = operations.map(({ origin }) => origin);
   return findingFrom(origins, {
     title: operationTitle(operations),
     text: [
       ...operationSentences(operations),
-      newPartitionsSentence(operations.flatMap((each) => addedPartitionsInUse(cluster, each))),
-      accessOutcomeSentence(cluster, operations),
+      newPartitionsSentence(operations.flatMap((each) => addedPartitionsInUse(model, each))),
+      accessOutcomeSentence(model, operations),
     ],
     about: aboutOperations(operations),
     ...spanOf(origins.map(({ first }) => first)),
@@ -89,14 +89,14 @@ function operationSentences(operations: NonEmpty<Operation>): Sentences {
 }
 
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
-export function accessOutcomeSentence(cluster: Cluster, operations: NonEmpty<Operation>): Message | null {
-  const outcomes = operations.flatMap((each) => accessOutcome(cluster, each) ?? []);
+export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operation>): Message | null {
+  const outcomes = operations.flatMap((each) => accessOutcome(model, each) ?? []);
   const [[operation], [first]] = [operations, outcomes];
   if (first === undefined) return null;
   const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
   const replacement = operations.length === 1 ? first.replacement() : undefined;
   const times = operations.map(({ origin }) => origin.first);
-  if (replaced === 0 && replacement === undefined) return noFurtherChange(cluster, times);
+  if (replaced === 0 && replacement === undefined) return noFurtherChange(model, times);
   if (outcomes.some(({ target }) => target !== first.target))
     return message`${replaced} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
   const { end } = first;

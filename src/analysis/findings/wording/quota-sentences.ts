@@ -13,7 +13,7 @@ import {
   showsAllQuotasBefore,
   userOfQuota,
 } from '../../inference/requests/quota-decisions.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Finding, Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { UNKNOWN_USER } from './acl-sentences.ts';
@@ -27,23 +27,23 @@ interface Explanation extends Pick<Finding, 'probableCause'> {
 const SOME_QUOTAS = plain('the capture shows only some of the quotas');
 
 /** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
-export function explainThrottle(cluster: Cluster, failure: Failure): Explanation {
+export function explainThrottle(model: Model, failure: Failure): Explanation {
   const { origin } = failure;
   const keys = quotaKeysOf(origin.apiKey);
   const [[quota, overridden] = [], [alternative] = []] = keys
-    .map((key) => quotasFor(cluster, origin, key))
+    .map((key) => quotasFor(model, origin, key))
     .filter(({ length }) => length > 0);
-  const possible = quotasOfPossibleUsers(cluster, origin);
-  if (possible.length > 0) return explainUnknownUser(cluster, failure, possible, quota);
-  if (quota === undefined) return explainNoQuota(cluster, failure, keys);
-  const isCertain = showsAllQuotasBefore(cluster, origin, quota.key, quota);
+  const possible = quotasOfPossibleUsers(model, origin);
+  if (possible.length > 0) return explainUnknownUser(model, failure, possible, quota);
+  if (quota === undefined) return explainNoQuota(model, failure, keys);
+  const isCertain = showsAllQuotasBefore(model, origin, quota.key, quota);
   return {
     sentences: [
       message`${quotaMessage(quota)} applies to the client, and is ${quotaValueMessage(quota)}`,
       overridden &&
         message`it takes precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which has no effect on this client`,
       alternative && message`${quotaMessage(alternative)} also applies, and is ${quotaValueMessage(alternative)}`,
-      sentFarLessThan(cluster, quota, failure) && message`in the capture, the client sent far less than its ${plain(quota.key)}`,
+      sentFarLessThan(model, quota, failure) && message`in the capture, the client sent far less than its ${plain(quota.key)}`,
       !isCertain && SOME_QUOTAS,
     ],
     quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
@@ -51,7 +51,7 @@ export function explainThrottle(cluster: Cluster, failure: Failure): Explanation
 }
 
 /** `possible` are the quotas of the users that the client may be. They take precedence over `fallback`, which applies to other users. */
-function explainUnknownUser(cluster: Cluster, { origin }: Failure, possible: readonly Quota[], fallback: Quota | undefined) {
+function explainUnknownUser(model: Model, { origin }: Failure, possible: readonly Quota[], fallback: Quota | undefined) {
   const first = possible[0] as Quota;
   const others = unique(possible, userOfQuota).slice(1);
   return {
@@ -61,16 +61,16 @@ function explainUnknownUser(cluster: Cluster, { origin }: Failure, possible: rea
       others.length > 0 &&
         message`there are also quotas for ${say.plural(others.length, 'user')} ${say.listed(others.map((name) => typed('user', name ?? '')))}`,
       fallback && message`for a user without such a quota, ${quotaMessage(fallback)} applies, which is ${quotaValueMessage(fallback)}`,
-      !showsAllQuotasBefore(cluster, origin, (fallback ?? first).key, fallback) && SOME_QUOTAS,
+      !showsAllQuotasBefore(model, origin, (fallback ?? first).key, fallback) && SOME_QUOTAS,
     ],
     quotas: fallback ? [first, fallback] : [first],
   };
 }
 
-function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly string[]) {
-  const { quotas } = accessControlAt(cluster, origin.server);
+function explainNoQuota(model: Model, { origin }: Failure, keys: readonly string[]) {
+  const { quotas } = accessControlAt(model, origin.server);
   if (quotas.targets.length + quotas.listings.length === 0) return { sentences: [], quotas: [] };
-  const client = quotaClientOf(cluster, origin);
+  const client = quotaClientOf(model, origin);
   const reasonsOf = ({ entity, key }: Quota) => [
     ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(origin.apiKey)}`]),
     ...entity.flatMap((part) => entityMismatch(part, client)),
@@ -79,7 +79,7 @@ function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly st
     mismatches: reasonsOf(quota).length,
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));
-  const isCertain = keys.every((key) => showsAllQuotasBefore(cluster, origin, key, undefined));
+  const isCertain = keys.every((key) => showsAllQuotasBefore(model, origin, key, undefined));
   return {
     sentences: [
       isCertain

@@ -10,8 +10,8 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { brokersOf, type Failure, seriesOf } from '../../entities/failures.ts';
 import { dataPathApis } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import { sizeErrors } from '../../model/errors.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../say.ts';
 
 /** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */
@@ -25,7 +25,7 @@ const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
 const QUIET_FACTOR = 2;
 
 /** What the successes after some errors show; null unless each of the errors was followed by one. `end` is that of the observation. */
-export function successSentence(cluster: Cluster, failures: readonly Failure[], end = cluster.capture.end): Message | null {
+export function successSentence(model: Model, failures: readonly Failure[], end = model.capture.end): Message | null {
   const series = seriesOf(failures);
   const latest = series.map(latestOf);
   if (latest.some(({ recovered, isResent }) => recovered === null || isResent)) return null;
@@ -37,12 +37,12 @@ export function successSentence(cluster: Cluster, failures: readonly Failure[], 
   const { last } = spanOf(failures);
   const relapseMillis = maxOf(series, longestRelapse);
   if (relapseMillis > 0 && elapsed(last, end) < QUIET_FACTOR * relapseMillis)
-    return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(cluster, last, end)}`;
+    return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(model, last, end)}`;
   if (latest.some(({ code }) => contentErrors.has(code))) return plain('other requests were accepted, but their content may have differed');
   const otherBrokers = latest.flatMap((failure) => {
-    const broker = failure.comparableSuccess && brokerAt(cluster, failure.comparableSuccess.server);
+    const broker = failure.comparableSuccess && brokerAt(model, failure.comparableSuccess.server);
     // The large batch that was accepted after a size error may be for any partition, so it needn't go to the broker that refused last.
-    const refusing = sizeErrors.has(failure.code) ? brokersOf(cluster, [failure]) : [brokerAt(cluster, failure.latest.server)];
+    const refusing = sizeErrors.has(failure.code) ? brokersOf(model, [failure]) : [brokerAt(model, failure.latest.server)];
     return broker && !refusing.includes(broker) ? broker : [];
   });
   const clients = say.plural(unique(failures, ({ origin }) => origin.client).length, 'client');
@@ -52,12 +52,12 @@ export function successSentence(cluster: Cluster, failures: readonly Failure[], 
 }
 
 /** Like {@link successSentence}, but also says what is known of errors that no success followed. */
-export function outcomeSentence(cluster: Cluster, failures: NonEmpty<Failure>, end: Instant | null): Message | null {
+export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: Instant | null): Message | null {
   if (failures.every(({ isResent }) => isResent)) return plain('the producer sent the records again in smaller batches');
   const series = seriesOf(failures);
   const latest = series.map(latestOf);
   const unrecovered = latest.filter(({ recovered }) => recovered === null);
-  if (unrecovered.length === 0) return successSentence(cluster, failures, end);
+  if (unrecovered.length === 0) return successSentence(model, failures, end);
   if (unrecovered.length < latest.length) return plain('only some of these requests are known to have succeeded later');
   const { last } = spanOf(failures);
   // Admin requests aren't repeated until they succeed.
@@ -66,7 +66,7 @@ export function outcomeSentence(cluster: Cluster, failures: NonEmpty<Failure>, e
   const mayHaveMovedOn = isRetried && elapsed(last, end) > RECOVERY_MILLIS;
   const needsRejoin = rejoinErrors.has(failures[0].code);
   if (series.every(hasFailedAgain)) {
-    const when = beforeEnd(cluster, last, end);
+    const when = beforeEnd(model, last, end);
     if (mayHaveMovedOn && needsRejoin) return message`the last of these errors came ${when}`;
     return mayHaveMovedOn
       ? message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`
@@ -93,7 +93,7 @@ function longestRelapse(episodes: NonEmpty<Failure>): number {
   );
 }
 
-function beforeEnd({ capture }: Cluster, last: Instant, end: Instant | null): Message {
+function beforeEnd({ capture }: Model, last: Instant, end: Instant | null): Message {
   const what = elapsed(end, capture.end) > 0 ? 'the time range' : 'the capture';
   return message`${say.duration(Math.max(0, elapsed(last, end)))} before ${what} ended`;
 }

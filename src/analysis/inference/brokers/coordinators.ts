@@ -5,7 +5,7 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { PartitionState } from '../../model/topics.ts';
 import { leaderMoves, offlineFromTheStart } from './leader-moves.ts';
 
@@ -34,28 +34,28 @@ export function partitionFor(id: string, partitions: number): number {
 }
 
 /** When each partition had no leader. `from` is null if no leader was seen before. */
-const offlinePeriods = derived((cluster) => {
-  const fromTheStart = offlineFromTheStart(cluster).map(({ partition, state, back }) => ({ partition, state, from: null, back }));
-  const later = leaderMoves(cluster).flatMap(({ partition, to, back }) =>
+const offlinePeriods = derived((model) => {
+  const fromTheStart = offlineFromTheStart(model).map(({ partition, state, back }) => ({ partition, state, from: null, back }));
+  const later = leaderMoves(model).flatMap(({ partition, to, back }) =>
     to.leader < 0 ? { partition, state: to, from: to.since, back } : [],
   );
   return indexed([...fromTheStart, ...later], ({ partition }) => partition);
 });
 
 /** Null unless the capture shows the partition count of the internal topic, and the partition without a leader during the errors. */
-export function missingCoordinator(cluster: Cluster, failure: Failure): MissingCoordinator | null {
+export function missingCoordinator(model: Model, failure: Failure): MissingCoordinator | null {
   const { code, origin, group, first, last } = failure;
   const id = group?.id ?? transactionalIdOf(failure);
   if (!coordinatorErrors.has(code) || id === null || PSEUDONYM.test(id)) return null;
-  const topic = topicAt(cluster, group ? '__consumer_offsets' : '__transaction_state', origin.server);
+  const topic = topicAt(model, group ? '__consumer_offsets' : '__transaction_state', origin.server);
   if (topic.partitionCount === null) return null;
   const partition = topic.partition(partitionFor(id, topic.partitionCount));
   const { state } =
-    offlinePeriods(cluster)
+    offlinePeriods(model)
       .get(partition)
       ?.find(({ from, back = null }) => !(elapsed(last, from) > PROPAGATION_MILLIS || elapsed(back, first) > 0)) ?? {};
   if (state === undefined) return null;
-  return { failure, partition, state, replicas: state.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) };
+  return { failure, partition, state, replicas: state.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) };
 }
 
 export function transactionalIdOf({ resource, details }: Failure): string | null {

@@ -4,7 +4,7 @@ import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
 import { wouldShow, wouldShowClosing, wouldShowResponse } from '../coverage.ts';
 import { isrExits } from './isr.ts';
@@ -20,9 +20,9 @@ export interface Freeze extends Silence {
 }
 
 /** The waits, except those whose end (a response or a close) the capture may have missed. */
-export const coveredWaits = derived((cluster) =>
-  waits(cluster).filter(
-    ({ outcome, origin, until }) => outcome === 'late' || (wouldShowClosing(cluster) && wouldShowResponse(cluster, origin, until)),
+export const coveredWaits = derived((model) =>
+  waits(model).filter(
+    ({ outcome, origin, until }) => outcome === 'late' || (wouldShowClosing(model) && wouldShowResponse(model, origin, until)),
   ),
 );
 
@@ -30,45 +30,45 @@ export const coveredWaits = derived((cluster) =>
  * Finds the freezes of all listeners. A freeze is proven only if several connections wait or the broker is fenced, and at least one
  * request needs no other broker: a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
  */
-export function* freezes(cluster: Cluster): Generator<Freeze> {
+export function* freezes(model: Model): Generator<Freeze> {
   const long = indexed(
-    coveredWaits(cluster).filter(({ millis }) => millis >= SILENCE_MILLIS),
+    coveredWaits(model).filter(({ millis }) => millis >= SILENCE_MILLIS),
     ({ origin }) => origin.server,
   );
-  for (const [server, silences] of indexed(cluster.servers.silences(), (each) => each.server)) {
+  for (const [server, silences] of indexed(model.servers.silences(), (each) => each.server)) {
     // Group the waits by the silence in which they spent their last seconds.
     const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
     for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
-      const waiting = all.filter(({ origin }) => elapsed(origin.first, silence?.to ?? cluster.capture.end) >= SILENCE_MILLIS);
+      const waiting = all.filter(({ origin }) => elapsed(origin.first, silence?.to ?? model.capture.end) >= SILENCE_MILLIS);
       const firstRequest = waiting[0]?.origin.first;
       if (!silence || !firstRequest) continue;
       const first = spanOf([firstRequest, silence.from ?? firstRequest]).last;
       // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
       const isSure = waiting.some(({ outcome, origin }) => outcome !== 'overdue' || origin.apiKey !== FETCH);
-      const hasDecodedTraffic = cluster.servers.of(server).apis.size > 0;
+      const hasDecodedTraffic = model.servers.of(server).apis.size > 0;
       // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
       const isAtFault =
         (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
-        (silence.from === null && isrExits(cluster, server, first, silence.to).length > 0);
+        (silence.from === null && isrExits(model, server, first, silence.to).length > 0);
       const areSeveral = unique(waiting, ({ origin }) => origin.endpoint).length > 1;
-      const isCovered = silence.from === null || silence.to === null || wouldShow(cluster, { server }, first, silence.to);
+      const isCovered = silence.from === null || silence.to === null || wouldShow(model, { server }, first, silence.to);
       yield {
         ...silence,
         first,
-        isProven: isSure && isAtFault && isCovered && (areSeveral || wasFenced(cluster, server, first, silence.to)),
+        isProven: isSure && isAtFault && isCovered && (areSeveral || wasFenced(model, server, first, silence.to)),
       };
     }
   }
 }
 
-const movesByOldLeader = derived((cluster) => indexed(leaderMoves(cluster), ({ oldLeader }) => oldLeader));
+const movesByOldLeader = derived((model) => indexed(leaderMoves(model), ({ oldLeader }) => oldLeader));
 
 /**
  * Whether a broker lost a leadership or left an ISR well into a silence, as it does when its heartbeats stop. That confirms what a single
  * connection shows, such as that of a follower in a capture at another broker.
  */
-function wasFenced(cluster: Cluster, server: Server, first: PacketPosition, to: PacketPosition | null): boolean {
-  const moves = movesByOldLeader(cluster).get(brokerAt(cluster, server)) ?? [];
-  const times = [...moves.map((move) => move.first), ...isrExits(cluster, server, first, to).map(({ since }) => since)];
+function wasFenced(model: Model, server: Server, first: PacketPosition, to: PacketPosition | null): boolean {
+  const moves = movesByOldLeader(model).get(brokerAt(model, server)) ?? [];
+  const times = [...moves.map((move) => move.first), ...isrExits(model, server, first, to).map(({ since }) => since)];
   return times.some((at) => leastElapsed(first, at) >= SILENCE_MILLIS && elapsed(at, to) > 0);
 }

@@ -9,7 +9,7 @@ import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, brokerAt, brokerCount, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import { knownPartitions, partitionHistories } from '../../entities/replicas.ts';
 import { flowsByClient, type Partition, type Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { ListedState, PartitionState } from '../../model/topics.ts';
 import { type Interval, Intervals, interval } from '../intervals.ts';
 
@@ -29,10 +29,10 @@ export interface OutOfSyncPeriod {
   back: PacketPosition | null;
 }
 
-export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
-  Array.from(partitionHistories(cluster), ({ partition, states, leaders }) => {
+export const outOfSyncPeriods = derived((model): OutOfSyncPeriod[] =>
+  Array.from(partitionHistories(model), ({ partition, states, leaders }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
-    const periods = [...nodeIds].flatMap((nodeId) => periodsOf(cluster, nodeId, partition, states));
+    const periods = [...nodeIds].flatMap((nodeId) => periodsOf(model, nodeId, partition, states));
     for (const period of periods) {
       // A leader is always in the ISR, and may be seen at work before the next listing.
       const next = leaders[countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen))];
@@ -46,7 +46,7 @@ export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
  * The periods in which a node was out of the ISR. A replica that a reassignment adds doesn't count until it has been in the ISR once, and a
  * replica that a reassignment removes doesn't count at all.
  */
-function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, states: readonly ListedState[]): OutOfSyncPeriod[] {
+function periodsOf(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): OutOfSyncPeriod[] {
   const periods: OutOfSyncPeriod[] = [];
   for (const [index, state] of states.entries()) {
     const before = states[index - 1] ?? null;
@@ -54,9 +54,9 @@ function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, state
     if (state.isr.includes(nodeId)) {
       if (latest !== undefined) latest.back ??= state.since;
     } else if (
-      before === null ? !isNew(cluster, nodeId, partition, states) : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)
+      before === null ? !isNew(model, nodeId, partition, states) : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)
     ) {
-      const broker = brokerWithId(cluster, nodeId, state.server);
+      const broker = brokerWithId(model, nodeId, state.server);
       periods.push({ nodeId, broker, partition, state, before, hadLeader: state.leader >= 0, lastSeen: state.seen, back: null });
     } else if (latest?.back === null) {
       latest.hadLeader ||= state.leader >= 0;
@@ -70,21 +70,21 @@ function periodsOf(cluster: Cluster, nodeId: number, partition: Partition, state
  * Whether a node that is missing from the first captured ISR was added by a reassignment. Metadata lists the old and the new replicas
  * together, so a partition that has a full ISR by the topic's replication factor is not under-replicated.
  */
-function isNew(cluster: Cluster, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
+function isNew(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
   const first = states.find(({ replicas }) => replicas.length > 0);
   if (!first?.replicas.includes(nodeId)) return true;
   if (first.offlineReplicas?.includes(nodeId)) return false;
-  if (cluster.operations.isAdding(first.server, partition.topic.name, partition.index, nodeId)) return true;
+  if (model.operations.isAdding(first.server, partition.topic.name, partition.index, nodeId)) return true;
   // A reassignment that removes this node says nothing about the replication factor before it.
   const staysReplica = partition.topic.stateOf(partition.index)?.replicas.includes(nodeId) === true;
-  return staysReplica && (states[0] ?? first).isr.length >= (replicaCounts(cluster, partition.topic)?.least ?? Number.POSITIVE_INFINITY);
+  return staysReplica && (states[0] ?? first).isr.length >= (replicaCounts(model, partition.topic)?.least ?? Number.POSITIVE_INFINITY);
 }
 
 const knownCounts = derived(() => new Map<Topic, { readonly least: number; readonly most: number } | null>());
 
 /** The range of the number of replicas over a topic's partitions; null if the capture lists none. */
-function replicaCounts(cluster: Cluster, topic: Topic) {
-  return interned(knownCounts(cluster), topic, () => {
+function replicaCounts(model: Model, topic: Topic) {
+  return interned(knownCounts(model), topic, () => {
     const counts = topic.replicaLists.map(({ length }) => length).filter((count) => count > 0);
     return counts.length === 0
       ? null
@@ -95,15 +95,15 @@ function replicaCounts(cluster: Cluster, topic: Topic) {
 const followedProducers = derived(() => new Map<Client, boolean | null>());
 
 /** Whether the partitions to which a request writes have followers; null if the capture doesn't show that. */
-export function hasFollowers(cluster: Cluster, { apiKey, client }: Origin): boolean | null {
+export function hasFollowers(model: Model, { apiKey, client }: Origin): boolean | null {
   // Kafka's own topics are rarely listed, and have three replicas by default.
-  if (apiKey !== PRODUCE) return brokerCount(cluster) > 1 || null;
-  return interned(followedProducers(cluster), client, () => {
-    const topics = (flowsByClient(cluster).get(client) ?? []).flatMap(({ role, topic }) => (role === 'producer' ? topic : []));
+  if (apiKey !== PRODUCE) return brokerCount(model) > 1 || null;
+  return interned(followedProducers(model), client, () => {
+    const topics = (flowsByClient(model).get(client) ?? []).flatMap(({ role, topic }) => (role === 'producer' ? topic : []));
     const isFollowed = (topic: Topic) =>
-      (replicaCounts(cluster, topic)?.most ?? 0) > 1 || topic.flows.some(({ role }) => role === 'follower');
+      (replicaCounts(model, topic)?.most ?? 0) > 1 || topic.flows.some(({ role }) => role === 'follower');
     if (topics.some(isFollowed)) return true;
-    return topics.length > 0 && topics.every((topic) => replicaCounts(cluster, topic) !== null) ? false : null;
+    return topics.length > 0 && topics.every((topic) => replicaCounts(model, topic) !== null) ? false : null;
   });
 }
 
@@ -121,30 +121,30 @@ function isRemoved(nodeId: number, states: readonly PartitionState[], index: num
   return false;
 }
 
-const byBeginning = derived((cluster) => new Intervals(outOfSyncPeriods(cluster), ({ state: { since } }) => interval(since, since)));
+const byBeginning = derived((model) => new Intervals(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
 
 /** The out-of-sync periods in a server's cluster that were first seen within `span`. */
-export function outOfSyncPeriodsWithin(cluster: Cluster, server: Server, span: Interval): OutOfSyncPeriod[] {
-  return byBeginning(cluster)
+export function outOfSyncPeriodsWithin(model: Model, server: Server, span: Interval): OutOfSyncPeriod[] {
+  return byBeginning(model)
     .overlapping(span)
-    .filter(({ state }) => mayBeOneCluster(cluster, server, state.server));
+    .filter(({ state }) => mayBeOneCluster(model, server, state.server));
 }
 
 /** The partition states that show the broker at `server` leaving an ISR between two times, or soon afterwards. */
-export function isrExits(cluster: Cluster, server: Server, first: Instant, last: Instant | null): PartitionState[] {
-  const own = brokerAt(cluster, server).nodeId;
-  const all = own === null ? [] : outOfSyncPeriodsWithin(cluster, server, interval(first, last, 0, PROPAGATION_MILLIS));
+export function isrExits(model: Model, server: Server, first: Instant, last: Instant | null): PartitionState[] {
+  const own = brokerAt(model, server).nodeId;
+  const all = own === null ? [] : outOfSyncPeriodsWithin(model, server, interval(first, last, 0, PROPAGATION_MILLIS));
   return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
 }
 
-const periodsByBroker = derived((cluster) => indexed(outOfSyncPeriods(cluster), ({ broker }) => broker));
+const periodsByBroker = derived((model) => indexed(outOfSyncPeriods(model), ({ broker }) => broker));
 
 /** The number of listed partitions of which each broker holds a replica. */
-const replicasHeld = derived((cluster) => {
+const replicasHeld = derived((model) => {
   const counts = new Map<Broker, number>();
-  for (const { topic, index } of knownPartitions(cluster, 'all')) {
+  for (const { topic, index } of knownPartitions(model, 'all')) {
     const state = topic.stateOf(index);
-    for (const broker of state?.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server)) ?? [])
+    for (const broker of state?.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) ?? [])
       counts.set(broker, (counts.get(broker) ?? 0) + 1);
   }
   return counts;
@@ -154,13 +154,13 @@ const replicasHeld = derived((cluster) => {
  * For a broker that stopped replicating at `stopped`: when it was first seen to have left most of its ISRs, which may be before it stopped.
  * Null if the capture doesn't show that. Clients list each partition at another time, so the first sign counts.
  */
-export function exitFromMostIsrs(cluster: Cluster, broker: Broker, stopped: Instant): PacketPosition | null {
-  const lasting = (periodsByBroker(cluster).get(broker) ?? []).filter(
+export function exitFromMostIsrs(model: Model, broker: Broker, stopped: Instant): PacketPosition | null {
+  const lasting = (periodsByBroker(model).get(broker) ?? []).filter(
     ({ lastSeen, back }) => elapsed(lastSeen, stopped) < PROPAGATION_MILLIS && !(elapsed(back, stopped) > 0),
   );
   // A partition's later periods belong to later outages.
   const periods = Array.from(indexed(lasting, ({ partition }) => partition).values(), ([first]) => first);
-  if (periods.length === 0 || 2 * periods.length <= (replicasHeld(cluster).get(broker) ?? 0)) return null;
+  if (periods.length === 0 || 2 * periods.length <= (replicasHeld(model).get(broker) ?? 0)) return null;
   // A partition that was under-replicated while most others were still listed as in sync is not part of this exit.
   const lastInSync = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));
   const mostInSync = lastInSync[periods.length >> 1];

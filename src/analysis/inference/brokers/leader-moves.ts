@@ -4,7 +4,7 @@ import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { LeaderState } from '../../entities/leaders.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
 import type { Partition } from '../../entities/topics.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 /** A partition got another leader, or lost its leader. */
 export interface LeaderMove {
@@ -20,14 +20,14 @@ export interface LeaderMove {
 }
 
 /** In order of time. */
-export function leaderMoves(cluster: Cluster): LeaderMove[] {
+export function leaderMoves(model: Model): LeaderMove[] {
   return inOrder(
-    partitionHistories(cluster).flatMap(({ partition, leaders: states }) =>
+    partitionHistories(model).flatMap(({ partition, leaders: states }) =>
       states.slice(1).flatMap((to, index) => {
         const from = states[index] as LeaderState;
         if (!isMove(from, to)) return [];
-        const oldLeader = brokerWithId(cluster, from.leader, from.server);
-        const newLeader = to.leader < 0 ? null : brokerWithId(cluster, to.leader, to.server);
+        const oldLeader = brokerWithId(model, from.leader, from.server);
+        const newLeader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
         return { partition, from, to, oldLeader, newLeader, first: to.since, back: nextLeader(states, index + 1) };
       }),
     ),
@@ -35,13 +35,13 @@ export function leaderMoves(cluster: Cluster): LeaderMove[] {
 }
 
 /** The partitions that had no leader, and no in-sync replica that could lead, when they were first listed. */
-export function offlineFromTheStart(cluster: Cluster) {
-  return partitionHistories(cluster).flatMap(({ partition, leaders: states }) => {
+export function offlineFromTheStart(model: Model) {
+  return partitionHistories(model).flatMap(({ partition, leaders: states }) => {
     const [state] = states;
     if (state === undefined || state.leader >= 0 || state.replicas.length === 0) return [];
     // A new partition is also without a leader for a moment, but its replicas are online.
     if (!state.isr.every((nodeId) => state.offlineReplicas?.includes(nodeId)) || state.offlineReplicas?.length === 0) return [];
-    const replicas = state.replicas.map((nodeId) => brokerWithId(cluster, nodeId, state.server));
+    const replicas = state.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server));
     return { partition, state, replicas, first: state.since, back: nextLeader(states, 0) };
   });
 }

@@ -3,7 +3,7 @@ import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Partition } from '../../entities/topics.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { adminOperations } from '../requests/operations.ts';
 import { type LeaderMove, leaderMoves } from './leader-moves.ts';
@@ -13,22 +13,22 @@ import { type Outage, outageAt, outageBehind } from './outages.ts';
 const RETURN_MILLIS = 2 * 300_000;
 
 /** All leader moves in order of time, each with the outage or the position of the admin request that explains it. */
-export function causesOfMoves(cluster: Cluster): Map<LeaderMove, Outage | PacketPosition | undefined> {
-  const planned = indexed(adminOperations(cluster), (each) =>
+export function causesOfMoves(model: Model): Map<LeaderMove, Outage | PacketPosition | undefined> {
+  const planned = indexed(adminOperations(model), (each) =>
     each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
   );
   const causes = new Map<LeaderMove, Outage | PacketPosition | undefined>();
   const previous = new Map<Partition, LeaderMove>();
   const returns = new Map<LeaderMove, Outage>();
-  for (const move of leaderMoves(cluster)) {
+  for (const move of leaderMoves(model)) {
     const { partition, from, to } = move;
-    const outage = outageBehind(cluster, from.leader, to);
+    const outage = outageBehind(model, from.leader, to);
     const requested = planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first;
     // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
     const wasAskedFirst = outage && requested && isAfter(outage.first, to.since) && elapsed(requested, to.since) < PROPAGATION_MILLIS;
     const cause = wasAskedFirst ? requested : (outage ?? requested);
     causes.set(move, cause);
-    const ended = cause === undefined && outageBeforeReturn(cluster, move, previous.get(partition));
+    const ended = cause === undefined && outageBeforeReturn(model, move, previous.get(partition));
     if (ended) returns.set(move, ended);
     previous.set(partition, move);
   }
@@ -41,12 +41,12 @@ export function causesOfMoves(cluster: Cluster): Map<LeaderMove, Outage | Packet
 }
 
 /** The outage of the new leader, if the move may give it back a partition that it led before. */
-function outageBeforeReturn(cluster: Cluster, { to }: LeaderMove, previous: LeaderMove | undefined): Outage | undefined {
-  const lost = previous?.from.leader === to.leader ? outageBehind(cluster, to.leader, previous.to) : undefined;
+function outageBeforeReturn(model: Model, { to }: LeaderMove, previous: LeaderMove | undefined): Outage | undefined {
+  const lost = previous?.from.leader === to.leader ? outageBehind(model, to.leader, previous.to) : undefined;
   if (lost !== undefined) return lost;
-  if (to.replicas.length === 0) return outageBehind(cluster, to.leader, to);
+  if (to.replicas.length === 0) return outageBehind(model, to.leader, to);
   // The first replica is the preferred leader.
   if (to.replicas[0] !== to.leader) return undefined;
   const isRestart = ({ nodeId, kind }: Outage) => nodeId === to.leader && kind !== 'unresponsive';
-  return outageAt(cluster, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageBehind(cluster, to.leader, to);
+  return outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageBehind(model, to.leader, to);
 }

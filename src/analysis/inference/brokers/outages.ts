@@ -7,7 +7,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { type AnnouncementKind, SILENCE_MILLIS } from '../../model/servers.ts';
 import type { PartitionState } from '../../model/topics.ts';
@@ -77,20 +77,20 @@ interface Sign extends Outage {
 }
 
 /** All outages, sorted by time. */
-export const outages = derived((cluster): Outage[] => {
-  const all = merged(cluster, signs(cluster));
+export const outages = derived((model): Outage[] => {
+  const all = merged(model, signs(model));
   const ofListeners = byTime(all);
-  for (const outage of all) outage.nodeId ??= inferNodeId(cluster, outage, ofListeners);
-  addShutdowns(all, cluster);
-  for (const outage of all.filter(({ stops }) => stops.length > 0)) outage.back = firstSignOfReturn(cluster, outage);
-  const withFollowers = inOrder([...all, ...silentFollowers(cluster, all)]);
-  for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back = earlierReturn(outage, returnToIsr(cluster, outage));
+  for (const outage of all) outage.nodeId ??= inferNodeId(model, outage, ofListeners);
+  addShutdowns(all, model);
+  for (const outage of all.filter(({ stops }) => stops.length > 0)) outage.back = firstSignOfReturn(model, outage);
+  const withFollowers = inOrder([...all, ...silentFollowers(model, all)]);
+  for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back = earlierReturn(outage, returnToIsr(model, outage));
   return withFollowers;
 });
 
 /** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
-function firstSignOfReturn(cluster: Cluster, outage: Outage): PacketPosition | null {
-  return earlierReturn(outage, silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null);
+function firstSignOfReturn(model: Model, outage: Outage): PacketPosition | null {
+  return earlierReturn(outage, silencesWith(model, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null);
 }
 
 /** The end of an outage, given another sign that the broker was running. A sign counts only if no connection failed after it. */
@@ -101,32 +101,32 @@ function earlierReturn({ back, stops }: Outage, sign: PacketPosition | null): Pa
 }
 
 /** When a broker that had stopped was first seen in an ISR again. */
-function returnToIsr(cluster: Cluster, { nodeId, seenAt, first, stops }: Outage): PacketPosition | null {
-  const returns = outOfSyncPeriodsWithin(cluster, seenAt, interval(first, null, ISR_MILLIS))
+function returnToIsr(model: Model, { nodeId, seenAt, first, stops }: Outage): PacketPosition | null {
+  const returns = outOfSyncPeriodsWithin(model, seenAt, interval(first, null, ISR_MILLIS))
     .flatMap((period) => (period.nodeId === nodeId && period.back) || [])
     .filter((back) => elapsed(stops[0]?.at ?? first, back) > EARLY_MILLIS);
   return returns.length === 0 ? null : spanOf(returns).first;
 }
 
-const outagesByTime = derived((cluster) => byTime(outages(cluster)));
+const outagesByTime = derived((model) => byTime(outages(model)));
 
 function byTime(all: readonly Outage[]): Intervals<Outage> {
   return new Intervals(all, ({ first, back }) => interval(first, back, EARLY_MILLIS));
 }
 
-function signs(cluster: Cluster): Sign[] {
-  const at = (server: Server) => ({ nodeId: brokerAt(cluster, server).nodeId, servers: [server], seenAt: server });
-  const stopped = stops(cluster).map((stop): Sign => {
+function signs(model: Model): Sign[] {
+  const at = (server: Server) => ({ nodeId: brokerAt(model, server).nodeId, servers: [server], seenAt: server });
+  const stopped = stops(model).map((stop): Sign => {
     const { server, handover, back, isProven } = stop;
     const kind = handover ? 'shutdown' : 'stopped';
     return { ...at(server), kind, first: handover ?? stop.at, back, stops: [stop], isProven, lastResponse: null };
   });
-  const frozen = Array.from(freezes(cluster), ({ server, first, from, to, isProven }): Sign => {
+  const frozen = Array.from(freezes(model), ({ server, first, from, to, isProven }): Sign => {
     return { ...at(server), kind: 'unresponsive', first, back: to, stops: [], isProven, lastResponse: from };
   });
   // The freeze of a listener that can't be decoded, as under TLS, is never proven. It can only be merged into that of another listener.
-  const undecoded = stalls(cluster)
-    .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && cluster.servers.of(server).apis.size === 0)
+  const undecoded = stalls(model)
+    .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && model.servers.of(server).apis.size === 0)
     .map(({ server, first, last }): Sign => {
       return { ...at(server), kind: 'unresponsive', first, back: last, stops: [], isProven: false, lastResponse: null };
     });
@@ -134,7 +134,7 @@ function signs(cluster: Cluster): Sign[] {
 }
 
 /** Merges the signs of those listeners of one broker that failed together. */
-function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
+function merged(model: Model, all: readonly Sign[]): Outage[] {
   const startOf = ({ stops, first }: Outage) => stops[0]?.at ?? first;
   // The most precisely identified listener is sorted first, so that the outage is named after it.
   const vagueness = ({ nodeId, seenAt }: Sign) => Number(nodeId === null) + Number(seenAt.isShared && seenAt.name === null);
@@ -144,7 +144,7 @@ function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
   for (const sign of [...proven, ...all.filter(({ isProven }) => !isProven)]) {
     const { seenAt, kind, isProven } = sign;
     const isSame = (other: Outage) => {
-      if (!kept.has(other) || !isOneBroker(sign, other) || !mayBeOneCluster(cluster, other.seenAt, seenAt)) return false;
+      if (!kept.has(other) || !isOneBroker(sign, other) || !mayBeOneCluster(model, other.seenAt, seenAt)) return false;
       // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
       if (kind === 'unresponsive' && other.kind !== kind) return elapsed(sign.first, startOf(other)) < SILENCE_MILLIS;
       if (isSameFreezeByOtherClock(sign, other)) return true;
@@ -194,44 +194,44 @@ const followerSilences = derived(
 );
 
 /** The followers that stopped fetching when an outage began. */
-function silencesWith(cluster: Cluster, { first, stops, seenAt }: Outage) {
-  return followerSilences(cluster)
+function silencesWith(model: Model, { first, stops, seenAt }: Outage) {
+  return followerSilences(model)
     .overlapping(interval(first, stops[0]?.at ?? first, EARLY_MILLIS, EARLY_MILLIS))
-    .filter(({ lastFetch }) => mayBeOneCluster(cluster, seenAt, lastFetch.server));
+    .filter(({ lastFetch }) => mayBeOneCluster(model, seenAt, lastFetch.server));
 }
 
 /**
  * Infers the node id of an outage when brokers are advertised by host name, so that the address doesn't give it. It is the only node that
  * stopped fetching from working brokers at that time or, if none stopped, the only node that left an ISR.
  */
-function inferNodeId(cluster: Cluster, outage: Outage, all: Intervals<Outage>): number | null {
-  const { servers } = cluster;
+function inferNodeId(model: Model, outage: Outage, all: Intervals<Outage>): number | null {
+  const { servers } = model;
   const { first, back, seenAt } = outage;
   const works = (server: Server) =>
     elapsed(first, servers.of(server).lastResponse) > SILENCE_MILLIS &&
     all.findLast(interval(first, first), (each) => each.servers.includes(server)) === undefined;
-  const silent = silencesWith(cluster, outage).filter(({ lastFetch }) => works(lastFetch.server));
-  const suspects = silent.length > 0 ? silent : outOfSyncPeriodsWithin(cluster, seenAt, interval(first, back, EARLY_MILLIS));
+  const silent = silencesWith(model, outage).filter(({ lastFetch }) => works(lastFetch.server));
+  const suspects = silent.length > 0 ? silent : outOfSyncPeriodsWithin(model, seenAt, interval(first, back, EARLY_MILLIS));
   const [nodeId, ...others] = new Set(suspects.map((each) => each.nodeId));
   if (nodeId === undefined || others.length > 0) return null;
-  const [known] = brokerWithId(cluster, nodeId, seenAt).servers;
+  const [known] = brokerWithId(model, nodeId, seenAt).servers;
   // A controller has no replicas, unless it is a broker too.
-  return (known === undefined ? !isController(cluster, outage) : known.host === seenAt.host) ? nodeId : null;
+  return (known === undefined ? !isController(model, outage) : known.host === seenAt.host) ? nodeId : null;
 }
 
 /**
  * Adds the controlled shutdowns that brokers requested, or marks the matching stops as such. A broker repeats its request until the
  * controller has moved its leaderships (KIP-631).
  */
-function addShutdowns(all: Outage[], cluster: Cluster): void {
+function addShutdowns(all: Outage[], model: Model): void {
   const closings = all.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
   const byClosing = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
   const open = new Map<Broker, Outage>();
   // A request without a response is recorded late, so the list is not in time order.
-  const announcements = cluster.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
+  const announcements = model.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
   for (const { kind, nodeId, server, at } of announcements) {
-    const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && mayBeOneCluster(cluster, outage.seenAt, server);
-    const broker = brokerWithId(cluster, nodeId, server);
+    const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && mayBeOneCluster(model, outage.seenAt, server);
+    const broker = brokerWithId(model, nodeId, server);
     let shutdown = open.get(broker);
     if (kind === 'start') {
       if (shutdown?.servers.length === 0) shutdown.back = at;
@@ -256,37 +256,37 @@ function addShutdowns(all: Outage[], cluster: Cluster): void {
  * Infers outages from followers that stopped fetching: around the time they left the ISR, or just before their leaders began to delay
  * requests that need the whole ISR. A delay that another outage explains proves nothing.
  */
-function silentFollowers(cluster: Cluster, known: readonly Outage[]): Outage[] {
+function silentFollowers(model: Model, known: readonly Outage[]): Outage[] {
   const knownByTime = byTime(known);
-  const suspected = Array.from(suspectedFollowers(cluster, knownByTime));
+  const suspected = Array.from(suspectedFollowers(model, knownByTime));
   const exitOf = (outage: Outage) => {
-    const exit = isrExitOf(cluster, outage);
+    const exit = isrExitOf(model, outage);
     const millis = elapsed(outage.first, exit);
     return outage.kind === 'stopped' && millis > -SHUTDOWN_MILLIS && millis < ISR_MILLIS ? exit : null;
   };
   const leftIsr = suspected.flatMap((outage): Outage | [] => {
     const [exit, { first }] = [exitOf(outage), outage];
     // In a controlled shutdown a broker stops fetching first, and closes its listeners last.
-    const isKnown = knownByTime.findLast(interval(first, first, 0, SHUTDOWN_MILLIS), (each) => isOfNode(cluster, each, outage));
+    const isKnown = knownByTime.findLast(interval(first, first, 0, SHUTDOWN_MILLIS), (each) => isOfNode(model, each, outage));
     if (exit === null || isKnown) return [];
     return isAfter(first, exit) ? { ...outage, kind: 'shutdown', first: exit } : outage;
   });
-  const delaysWrites = delayTest(cluster, byTime([...known, ...leftIsr]));
+  const delaysWrites = delayTest(model, byTime([...known, ...leftIsr]));
   return [...leftIsr, ...suspected.filter((outage) => exitOf(outage) === null && delaysWrites(outage))];
 }
 
 /** The outages that the silences of followers would be, if nothing else in the capture explains them. */
-function* suspectedFollowers(cluster: Cluster, known: Intervals<Outage>): Generator<Outage> {
-  const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
-  for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
+function* suspectedFollowers(model: Model, known: Intervals<Outage>): Generator<Outage> {
+  const byEndpoint = indexed(waits(model), ({ origin }) => origin.endpoint);
+  for (const { nodeId, lastFetch, to } of model.servers.followerSilences()) {
     const { server: seenAt, last: first } = lastFetch;
     const hadBegun = (each: Outage) => !(leastElapsed(first, each.first) > EARLY_MILLIS);
-    if (known.findLast(interval(first, to), (each) => isOfNode(cluster, each, { nodeId, seenAt }) && hadBegun(each))) continue;
-    if (!(elapsed(first, to ?? cluster.capture.end) >= SILENCE_MILLIS) || !wouldShow(cluster, { server: seenAt }, first, to)) continue;
-    const connection = connectionOf(cluster, lastFetch);
+    if (known.findLast(interval(first, to), (each) => isOfNode(model, each, { nodeId, seenAt }) && hadBegun(each))) continue;
+    if (!(elapsed(first, to ?? model.capture.end) >= SILENCE_MILLIS) || !wouldShow(model, { server: seenAt }, first, to)) continue;
+    const connection = connectionOf(model, lastFetch);
     const hasClosed = connection?.endedBy === 'client' && elapsed(first, connection.ended) < EARLY_MILLIS;
     // A follower also closes its connection when that broker no longer leads any of its partitions.
-    const isLeader = (each: Outage) => brokerOf(cluster, each) === brokerAt(cluster, seenAt);
+    const isLeader = (each: Outage) => brokerOf(model, each) === brokerAt(model, seenAt);
     if (hasClosed && known.findLast(interval(first, connection.ended, EARLY_MILLIS, EARLY_MILLIS), isLeader)) continue;
     // If the follower's last Fetch is itself waiting for a response, the leader is the silent one.
     const isWaiting = byEndpoint
@@ -297,67 +297,60 @@ function* suspectedFollowers(cluster: Cluster, known: Intervals<Outage>): Genera
 }
 
 /** Returns a test of whether a follower's silence delayed a request that needs the whole ISR, and that no known outage explains. */
-function delayTest(cluster: Cluster, known: Intervals<Outage>): (silence: Outage) => boolean {
-  const held = coveredWaits(cluster).filter(
-    (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(cluster, wait) && !outageDelaying(cluster, known, wait),
+function delayTest(model: Model, known: Intervals<Outage>): (silence: Outage) => boolean {
+  const held = coveredWaits(model).filter(
+    (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(model, wait) && !outageDelaying(model, known, wait),
   );
   const heldByCluster = indexed(held, ({ broker }) => broker.clusterId);
   return (silence) => {
     const { first, back, seenAt } = silence;
-    const exit = isrExitOf(cluster, silence);
-    const inIsrMillis = Math.min(
-      elapsed(first, back ?? cluster.capture.end),
-      ISR_MILLIS,
-      exit === null ? ISR_MILLIS : elapsed(first, exit),
-    );
-    const wait = lastWhere(
-      heldByCluster.get(clusterIdOf(cluster, seenAt)) ?? [],
-      ({ origin }) => elapsed(first, origin.first) < inIsrMillis,
-    );
-    return wait !== undefined && isDelayedBy(cluster, silence, wait);
+    const exit = isrExitOf(model, silence);
+    const inIsrMillis = Math.min(elapsed(first, back ?? model.capture.end), ISR_MILLIS, exit === null ? ISR_MILLIS : elapsed(first, exit));
+    const wait = lastWhere(heldByCluster.get(clusterIdOf(model, seenAt)) ?? [], ({ origin }) => elapsed(first, origin.first) < inIsrMillis);
+    return wait !== undefined && isDelayedBy(model, silence, wait);
   };
 }
 
-function isOfNode(cluster: Cluster, outage: Outage, { nodeId, seenAt }: Pick<Outage, 'nodeId' | 'seenAt'>): boolean {
-  return outage.nodeId === nodeId && mayBeOneCluster(cluster, outage.seenAt, seenAt);
+function isOfNode(model: Model, outage: Outage, { nodeId, seenAt }: Pick<Outage, 'nodeId' | 'seenAt'>): boolean {
+  return outage.nodeId === nodeId && mayBeOneCluster(model, outage.seenAt, seenAt);
 }
 
-export function brokerOf(cluster: Cluster, { nodeId, seenAt }: Outage): Broker {
-  return nodeId === null ? brokerAt(cluster, seenAt) : brokerWithId(cluster, nodeId, seenAt);
+export function brokerOf(model: Model, { nodeId, seenAt }: Outage): Broker {
+  return nodeId === null ? brokerAt(model, seenAt) : brokerWithId(model, nodeId, seenAt);
 }
 
 /** Whether another listener of the broker responded during the outage. */
-export function keptResponding(cluster: Cluster, outage: Outage): boolean {
-  const others = brokerOf(cluster, outage).servers.filter((server) => !outage.servers.includes(server));
-  return others.some((server) => !isSilent(cluster, server, outage.first, outage.back));
+export function keptResponding(model: Model, outage: Outage): boolean {
+  const others = brokerOf(model, outage).servers.filter((server) => !outage.servers.includes(server));
+  return others.some((server) => !isSilent(model, server, outage.first, outage.back));
 }
 
 /** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
-export function isDuring(cluster: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
+export function isDuring(model: Model, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   return (
     elapsed(outage.first, at) > -EARLY_MILLIS &&
     // If the broker never came back, `elapsed` is NaN, and the outage lasts.
     !(elapsed(outage.back, at) > graceMillis) &&
-    mayBeOneCluster(cluster, outage.seenAt, server)
+    mayBeOneCluster(model, outage.seenAt, server)
   );
 }
 
 /** The latest outage in the server's cluster that passes `test` and was in progress at the given time. */
 export function outageAt(
-  cluster: Cluster,
+  model: Model,
   server: Server,
   at: Instant,
   test: (outage: Outage) => boolean,
   graceMillis = 0,
 ): Outage | undefined {
-  const fits = (outage: Outage) => isDuring(cluster, outage, server, at, graceMillis) && test(outage);
-  return outagesByTime(cluster).findLast(interval(at, at, graceMillis), fits);
+  const fits = (outage: Outage) => isDuring(model, outage, server, at, graceMillis) && test(outage);
+  return outagesByTime(model).findLast(interval(at, at, graceMillis), fits);
 }
 
 /** The outage that explains a wait. An outage of the server itself is preferred to that of a follower. */
-function outageDelaying(cluster: Cluster, all: Intervals<Outage>, wait: Wait): Outage | undefined {
+function outageDelaying(model: Model, all: Intervals<Outage>, wait: Wait): Outage | undefined {
   const span = interval(wait.origin.first, wait.until);
-  const fits = (outage: Outage) => isDelayedBy(cluster, outage, wait);
+  const fits = (outage: Outage) => isDelayedBy(model, outage, wait);
   return all.findLast(span, (outage) => outage.servers.includes(wait.origin.server) && fits(outage)) ?? all.findLast(span, fits);
 }
 
@@ -365,30 +358,30 @@ function outageDelaying(cluster: Cluster, all: Intervals<Outage>, wait: Wait): O
  * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
  * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
  */
-function isCertain(cluster: Cluster, { outcome, origin, until }: Wait): boolean {
-  const connection = connectionOf(cluster, origin);
+function isCertain(model: Model, { outcome, origin, until }: Wait): boolean {
+  const connection = connectionOf(model, origin);
   const isAtEdge = outcome === 'overdue' || (connection?.attempts === 0 && connection.serverBytes === 0);
-  return isAtEdge ? !lacksPackets(cluster) : wouldShowResponse(cluster, origin, until);
+  return isAtEdge ? !lacksPackets(model) : wouldShowResponse(model, origin, until);
 }
 
-function isDelayedBy(cluster: Cluster, outage: Outage, { origin, needsIsr, until, millis }: Wait): boolean {
+function isDelayedBy(model: Model, outage: Outage, { origin, needsIsr, until, millis }: Wait): boolean {
   const { server, first } = origin;
   // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
   const processingStart = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
-  if (![first, processingStart].some((at) => isDuring(cluster, outage, server, at))) return false;
+  if (![first, processingStart].some((at) => isDuring(model, outage, server, at))) return false;
   if (outage.servers.includes(server)) return true;
   // A controlled shutdown first removes the broker from every ISR, so it delays no leader.
   if (!needsIsr || outage.kind === 'shutdown' || !(elapsed(outage.first, first) < ISR_MILLIS)) return false;
-  const exit = isrExitOf(cluster, outage);
+  const exit = isrExitOf(model, outage);
   const hadLeftIsr = elapsed(exit, outage.first) > 0 || elapsed(exit, first) > 0;
-  return !hadLeftIsr && hasFollowers(cluster, origin) !== false;
+  return !hadLeftIsr && hasFollowers(model, origin) !== false;
 }
 
 const isrExits = derived(() => new Map<Outage, PacketPosition | null>());
 
 /** When the broker of an outage was first seen outside the ISR. From then on no write waits for it. */
-function isrExitOf(cluster: Cluster, outage: Outage): PacketPosition | null {
-  return interned(isrExits(cluster), outage, () => exitFromMostIsrs(cluster, brokerOf(cluster, outage), outage.first));
+function isrExitOf(model: Model, outage: Outage): PacketPosition | null {
+  return interned(isrExits(model), outage, () => exitFromMostIsrs(model, brokerOf(model, outage), outage.first));
 }
 
 /** False only if the broker is known to hold no replica of the topic. */
@@ -397,20 +390,20 @@ export function mayHost({ nodeId }: Outage, { replicas }: Topic): boolean {
 }
 
 /** The proven waits, grouped by the outage that explains them or, if there is none, by their server. */
-export const waitsByCause = derived((cluster) => {
-  const outageOf = (wait: Wait) => outageDelaying(cluster, outagesByTime(cluster), wait);
+export const waitsByCause = derived((model) => {
+  const outageOf = (wait: Wait) => outageDelaying(model, outagesByTime(model), wait);
   const isConfirmed = (wait: Wait) => (wait.outcome === 'late' ? outageOf(wait) !== undefined : outageOf(wait)?.kind === 'unresponsive');
-  const proven = coveredWaits(cluster).filter((wait) => isCertain(cluster, wait) || isConfirmed(wait));
+  const proven = coveredWaits(model).filter((wait) => isCertain(model, wait) || isConfirmed(wait));
   return indexed(proven, (wait) => outageOf(wait) ?? wait.origin.server);
 });
 
 /** The connections that outages closed or refused. */
 export const outageConnections = derived(
-  (cluster) =>
-    new Set(outages(cluster).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]))),
+  (model) =>
+    new Set(outages(model).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]))),
 );
 
 /** The outage of a node that was in progress when a partition changed to this state. */
-export function outageBehind(cluster: Cluster, nodeId: number, { server, since }: PartitionState): Outage | undefined {
-  return outageAt(cluster, server, since, (outage) => outage.nodeId === nodeId, PROPAGATION_MILLIS);
+export function outageBehind(model: Model, nodeId: number, { server, since }: PartitionState): Outage | undefined {
+  return outageAt(model, server, since, (outage) => outage.nodeId === nodeId, PROPAGATION_MILLIS);
 }

@@ -3,9 +3,9 @@ import { elapsed, type Span } from '../../../origin/instants.ts';
 import type { Server } from '../../../origin/server.ts';
 import { EARLY_MILLIS } from '../../../origin/timings.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import { type ReplicationLink, SLOW_FOLLOWER_MILLIS, type SlowPeriod } from '../../model/confirmations.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { type Path, pathKey, paths, pathsTo } from '../network/paths.ts';
 import type { Wait } from './waits.ts';
@@ -36,22 +36,22 @@ export interface SlowFollower extends FollowerPace, Span {
   readonly others: readonly FollowerPace[];
 }
 
-export const slowFollowers = derived((cluster): SlowFollower[] => {
-  const periods = cluster.confirmations.slowPeriods.all();
+export const slowFollowers = derived((model): SlowFollower[] => {
+  const periods = model.confirmations.slowPeriods.all();
   const byTime = new Intervals(periods, ({ first, last }) => interval(first, last));
-  const links = indexed(cluster.confirmations.links.values(), ({ origin }) => origin.server);
+  const links = indexed(model.confirmations.links.values(), ({ origin }) => origin.server);
   return periods.flatMap(({ link, first, last, delays, slowCount }) => {
-    const own = paceOf(cluster, link, delays);
+    const own = paceOf(model, link, delays);
     if (!(elapsed(first, last) >= MIN_PERIOD_MILLIS && own.delayMillis >= SLOW_FOLLOWER_MILLIS)) return [];
     const { server } = link.origin;
     const simultaneous = indexed(byTime.overlapping(interval(first, last)), (period) => period.link);
     const others = (links.get(server) ?? [])
       .filter((other) => other.nodeId !== link.nodeId && !other.delays.isEmpty)
-      .map((other) => paceOf(cluster, other, delaysDuring({ first, last }, other, simultaneous.get(other) ?? [])))
+      .map((other) => paceOf(model, other, delaysDuring({ first, last }, other, simultaneous.get(other) ?? [])))
       .sort((one, other) => one.delayMillis - other.delayMillis);
-    const leader = brokerAt(cluster, server);
+    const leader = brokerAt(model, server);
     // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
-    const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(cluster, leader);
+    const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
     const isThroughout = link.current?.first === first && elapsed(link.origin.last, first) < EARLY_MILLIS;
     return own.delayMillis >= TIMES_SLOWER * usualMillis
       ? { ...own, leader, link, first, last, count: slowCount, isThroughout, others }
@@ -59,11 +59,11 @@ export const slowFollowers = derived((cluster): SlowFollower[] => {
   });
 });
 
-function paceOf(cluster: Cluster, { nodeId, origin }: ReplicationLink, delays: CoarseLatency): FollowerPace {
+function paceOf(model: Model, { nodeId, origin }: ReplicationLink, delays: CoarseLatency): FollowerPace {
   return {
-    broker: brokerWithId(cluster, nodeId, origin.server),
+    broker: brokerWithId(model, nodeId, origin.server),
     delayMillis: delays.percentiles()?.p50 ?? Number.NaN,
-    path: paths(cluster).get(pathKey({ client: origin.endpoint, server: origin.server })),
+    path: paths(model).get(pathKey({ client: origin.endpoint, server: origin.server })),
   };
 }
 
@@ -75,8 +75,8 @@ function delaysDuring({ first, last }: Span, link: ReplicationLink, periods: rea
 }
 
 /** Infinite if no round trip to the broker is known. */
-function shortestRoundTrip(cluster: Cluster, { servers }: Broker): number {
-  const all = servers.flatMap((server) => pathsTo(cluster, server)).flatMap(({ rttMillis }) => rttMillis ?? []);
+function shortestRoundTrip(model: Model, { servers }: Broker): number {
+  const all = servers.flatMap((server) => pathsTo(model, server)).flatMap(({ rttMillis }) => rttMillis ?? []);
   return all.reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY);
 }
 
@@ -90,15 +90,15 @@ export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
   return (path?.rttMillis ?? 0) >= delayMillis / 2;
 }
 
-const slowByTime = derived((cluster) => new Intervals(slowFollowers(cluster), ({ first, last }) => interval(first, last, EARLY_MILLIS)));
+const slowByTime = derived((model) => new Intervals(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)));
 
 /**
  * Groups the waits at one server by the slow follower that explains them, or by null. A follower explains the waits for the ISR during its
  * slow periods if its delay accounts for at least half of their median.
  */
-export function waitsByFollower(cluster: Cluster, waits: readonly Wait[]) {
+export function waitsByFollower(model: Model, waits: readonly Wait[]) {
   const periodOf = ({ needsIsr, origin, until }: Wait) =>
-    needsIsr ? slowByTime(cluster).findLast(interval(origin.first, until), (period) => isLeader(period, origin.server)) : undefined;
+    needsIsr ? slowByTime(model).findLast(interval(origin.first, until), (period) => isLeader(period, origin.server)) : undefined;
   const explained = new Map<Wait, Broker>();
   for (const [period, during] of indexed(waits, periodOf)) {
     const median = during.map(({ millis }) => millis).sort((one, other) => one - other)[during.length >> 1] ?? 0;

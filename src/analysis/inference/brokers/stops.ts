@@ -7,7 +7,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { type Connection, connectionOf, isForKafka, tcpConnections } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
 import { lacksPackets, wouldShow } from '../coverage.ts';
 import { interval } from '../intervals.ts';
@@ -55,16 +55,16 @@ export interface Stop extends Closure {
 }
 
 /** All stops of all listeners. A server that rejects one client or closes idle connections keeps serving others, so that is not a stop. */
-export const stops = derived((cluster): Stop[] => {
+export const stops = derived((model): Stop[] => {
   // A connection that is not accepted has no TLS server name, so it counts for every name of its address.
   const notAccepted = indexed(
-    tcpConnections(cluster).filter((each) => each.server.isShared && isNotAccepted(each)),
+    tcpConnections(model).filter((each) => each.server.isShared && isNotAccepted(each)),
     ({ server }) => server.address,
   );
-  return [...indexed(tcpConnections(cluster), ({ server }) => server)].flatMap(([server, own]) => {
-    if (!isForKafka(cluster, server)) return [];
+  return [...indexed(tcpConnections(model), ({ server }) => server)].flatMap(([server, own]) => {
+    if (!isForKafka(model, server)) return [];
     const all = server.isShared && server.name !== null ? inOrder([...own, ...(notAccepted.get(server.address) ?? [])]) : own;
-    return Array.from(closuresOf(cluster, server, all), (closure) => stopOf(cluster, server, closure));
+    return Array.from(closuresOf(model, server, all), (closure) => stopOf(model, server, closure));
   });
 });
 
@@ -72,63 +72,63 @@ export const stops = derived((cluster): Stop[] => {
  * Whether a connection may have been ended by a stop that the capture can't prove because it lacks packets: the server fell silent while
  * the connection was open.
  */
-export function mayBeEndedByStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
+export function mayBeEndedByStop(model: Model, { server, first, ended, last }: Connection): boolean {
   // If the server never stopped responding, `elapsed` is NaN and the comparison is false.
-  return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
+  return lacksPackets(model) && elapsed(first, silenceAt(model, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
 }
 
 /** The server's latest silence that began no later than STOP_MILLIS after `at`. */
-function silenceAt(cluster: Cluster, server: Server, at: PacketPosition): Silence | undefined {
-  return lastWhere(history(cluster).silences.get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
+function silenceAt(model: Model, server: Server, at: PacketPosition): Silence | undefined {
+  return lastWhere(history(model).silences.get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
 }
 
 /** Whether a server sent no response from shortly after one time until shortly before another; a null `to` is the end of the capture. */
-export function isSilent(cluster: Cluster, server: Server, from: PacketPosition, to: PacketPosition | null): boolean {
-  const end = silenceAt(cluster, server, from)?.to;
-  if (end === undefined) return cluster.servers.of(server).lastResponse === null;
-  return end === null || elapsed(end, to ?? cluster.capture.end) < EARLY_MILLIS;
+export function isSilent(model: Model, server: Server, from: PacketPosition, to: PacketPosition | null): boolean {
+  const end = silenceAt(model, server, from)?.to;
+  if (end === undefined) return model.servers.of(server).lastResponse === null;
+  return end === null || elapsed(end, to ?? model.capture.end) < EARLY_MILLIS;
 }
 
 /** Whether a server that had been responding fell silent for longer than a restart takes. */
-function fellSilent(cluster: Cluster, server: Server, at: PacketPosition): boolean {
-  const silence = silenceAt(cluster, server, at);
-  return Boolean(silence?.from) && elapsed(at, silence?.to ?? cluster.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
+function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
+  const silence = silenceAt(model, server, at);
+  return Boolean(silence?.from) && elapsed(at, silence?.to ?? model.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
 }
 
-const history = derived((cluster) => ({
+const history = derived((model) => ({
   unanswered: indexed(
-    cluster.connections.unanswered.all().flatMap(({ origin, isEndedByClose }) => (isEndedByClose ? origin : [])),
-    (origin) => connectionOf(cluster, origin),
+    model.connections.unanswered.all().flatMap(({ origin, isEndedByClose }) => (isEndedByClose ? origin : [])),
+    (origin) => connectionOf(model, origin),
   ),
   /** The connections that ended with a late response. When a cut path is restored, the client's FIN may arrive before the server's. */
   endedLate: new Set(
-    cluster.connections.late.all().flatMap(({ origin, until }) => {
-      const connection = connectionOf(cluster, origin);
+    model.connections.late.all().flatMap(({ origin, until }) => {
+      const connection = connectionOf(model, origin);
       return connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS ? connection : [];
     }),
   ),
-  redirects: indexed(cluster.servers.redirects.values(), ({ server }) => server),
-  silences: indexed(cluster.servers.silences(), ({ server }) => server),
+  redirects: indexed(model.servers.redirects.values(), ({ server }) => server),
+  silences: indexed(model.servers.silences(), ({ server }) => server),
 }));
 
-function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
+function stopOf(model: Model, server: Server, closure: Closure): Stop {
   const { at, closed, failed } = closure;
-  const { unanswered, redirects } = history(cluster);
+  const { unanswered, redirects } = history(model);
   const cutOff = closed.flatMap((connection) => unanswered.get(connection) ?? []).filter(({ first }) => isAfter(at, first));
   const transfers = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
-  const lastProduce = silenceAt(cluster, server, at)?.lastProduce ?? null;
+  const lastProduce = silenceAt(model, server, at)?.lastProduce ?? null;
   const redirect = lastWhere(redirects.get(server) ?? [], (each) => !isAfter(each.at, at))?.at ?? null;
   // NOT_LEADER responses are sampled every 4 s. So a Produce response 4 s or more after the last sample means that the broker led again.
   const ledAgain = elapsed(redirect, lastProduce) >= SILENCE_MILLIS;
   const hasRedirected = elapsed(redirect, at) < SHUTDOWN_MILLIS && !ledAgain;
   const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);
   // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader.
-  const exits = isrExitsBefore(cluster, server, at);
+  const exits = isrExitsBefore(model, server, at);
   const wasBusy = isServing && exits.every((exit) => elapsed(exit, lastProduce) > EARLY_MILLIS);
-  const isUnplanned = stayedInIsr(cluster, server, closure);
-  const handover = hasRedirected && !wasBusy && !isUnplanned ? spanOf([...lastRedirects(cluster, server, at), ...exits]).first : null;
+  const isUnplanned = stayedInIsr(model, server, closure);
+  const handover = hasRedirected && !wasBusy && !isUnplanned ? spanOf([...lastRedirects(model, server, at), ...exits]).first : null;
   const before = { ...at, seconds: at.seconds - HANDOVER_MILLIS / 1000 };
-  const isFullyCaptured = (endpoint: string) => wouldShow(cluster, { server, endpoint }, before, at);
+  const isFullyCaptured = (endpoint: string) => wouldShow(model, { server, endpoint }, before, at);
   const wouldShowHandover =
     transfers.some(({ endpoint }) => isFullyCaptured(endpoint)) || closed.every(({ client }) => isFullyCaptured(client));
   const isBackAtOnce = elapsed(at, closure.back) < RESTART_MILLIS;
@@ -139,8 +139,8 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
 }
 
 /** The server's last unbroken run of redirects before it stopped. With many partitions and clients, a handover takes many seconds. */
-function lastRedirects(cluster: Cluster, server: Server, stop: PacketPosition): PacketPosition[] {
-  const all = history(cluster).redirects.get(server) ?? [];
+function lastRedirects(model: Model, server: Server, stop: PacketPosition): PacketPosition[] {
+  const all = history(model).redirects.get(server) ?? [];
   const [from, to] = [countWhile(all, ({ at }) => elapsed(at, stop) >= SHUTDOWN_MILLIS), countWhile(all, ({ at }) => !isAfter(at, stop))];
   const recent = all.slice(from, to).map(({ at }) => at);
   // Redirects are sampled, so only a gap of two sampling intervals shows a pause.
@@ -152,23 +152,23 @@ function lastRedirects(cluster: Cluster, server: Server, stop: PacketPosition): 
  * When the broker left ISRs before it stopped. A controlled shutdown removes it from every ISR while it still runs; after a crash,
  * that happens only later.
  */
-function isrExitsBefore(cluster: Cluster, server: Server, at: PacketPosition): PacketPosition[] {
-  return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS))
-    .filter(({ nodeId, back }) => nodeId === brokerAt(cluster, server).nodeId && !(elapsed(back, at) > 0))
+function isrExitsBefore(model: Model, server: Server, at: PacketPosition): PacketPosition[] {
+  return outOfSyncPeriodsWithin(model, server, interval(at, at, SHUTDOWN_MILLIS))
+    .filter(({ nodeId, back }) => nodeId === brokerAt(model, server).nodeId && !(elapsed(back, at) > 0))
     .map(({ state }) => state.since);
 }
 
 /** Whether the broker was still listed in an ISR well after it had stopped, which rules out a controlled shutdown. */
-function stayedInIsr(cluster: Cluster, server: Server, { at, back }: Closure): boolean {
-  return outOfSyncPeriodsWithin(cluster, server, interval(at, at, 0, SHUTDOWN_MILLIS)).some(({ nodeId, before }) => {
+function stayedInIsr(model: Model, server: Server, { at, back }: Closure): boolean {
+  return outOfSyncPeriodsWithin(model, server, interval(at, at, 0, SHUTDOWN_MILLIS)).some(({ nodeId, before }) => {
     // The last member of an ISR can't be removed from it.
-    if (before === null || before.isr.length < 2 || nodeId !== brokerAt(cluster, server).nodeId) return false;
+    if (before === null || before.isr.length < 2 || nodeId !== brokerAt(model, server).nodeId) return false;
     return leastElapsed(at, before.seen) > EARLY_MILLIS && elapsed(before.since, at) > 0 && !(elapsed(back, before.seen) > 0);
   });
 }
 
 /** Finds the moments at which a server closed connections and no open connection survived. `all` must be sorted by start time. */
-function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[]): Generator<Closure> {
+function* closuresOf(model: Model, server: Server, all: readonly Connection[]): Generator<Closure> {
   const endOf = ({ ended, last }: Connection) => ended ?? last;
   const later = (one: PacketPosition | null, other: PacketPosition) => (one === null || isAfter(other, one) ? other : one);
   const closings = all
@@ -191,7 +191,7 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
       if (!isServed(next)) continue;
       if (showsWork(next)) lastWorking = begun;
       servedUntil = later(servedUntil, endOf(next));
-      if (next.endedBy !== 'server' && !history(cluster).endedLate.has(next)) keptUntil = later(keptUntil, endOf(next));
+      if (next.endedBy !== 'server' && !history(model).endedLate.has(next)) keptUntil = later(keptUntil, endOf(next));
     }
     if (stoppedAfter === lastWorking) continue;
     nextWorking = Math.max(nextWorking, begun);
@@ -207,7 +207,7 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
       elapsed(at, servedUntil) < SHUTDOWN_MILLIS &&
       !(elapsed(back, servedUntil) > 0);
     // If the capture lacks a connection's FIN, the connection seems to survive the stop.
-    const lacksFins = areSeveral && lacksPackets(cluster) && fellSilent(cluster, server, at);
+    const lacksFins = areSeveral && lacksPackets(model) && fellSilent(model, server, at);
     if (!(elapsed(at, servedUntil) < STOP_MILLIS || hasLateFins || lacksFins)) continue;
     stoppedAfter = lastWorking;
     while (hasLateFins && index < closings.length && !isAfter((closings[index] as Connection).first, end)) index++;

@@ -2,7 +2,7 @@ import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { elapsed } from '../../../origin/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 export type Changes = Readonly<NonEmpty<ConfigChange>>;
 
@@ -17,18 +17,14 @@ export interface Batch {
 }
 
 /** The cluster, the client and the type of resource of a change. Changes that differ in these never share a finding. */
-export function senderKeyOf(cluster: Cluster, { server, by, resource }: Pick<ConfigChange, 'server' | 'by' | 'resource'>): unknown[] {
-  return [clusterIdOf(cluster, server), by?.client.serial, resource.type];
+export function senderKeyOf(model: Model, { server, by, resource }: Pick<ConfigChange, 'server' | 'by' | 'resource'>): unknown[] {
+  return [clusterIdOf(model, server), by?.client.serial, resource.type];
 }
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
-export function batches(cluster: Cluster, changes: readonly ConfigChange[]): Batch[] {
+export function batches(model: Model, changes: readonly ConfigChange[]): Batch[] {
   const requests = indexed(changes, (change) => change.by ?? change);
-  const byKeys = grouped(requests.values(), (parts) => [
-    senderKeyOf(cluster, parts[0]),
-    parts[0].by?.principal,
-    parts.map(({ key }) => key),
-  ]);
+  const byKeys = grouped(requests.values(), (parts) => [senderKeyOf(model, parts[0]), parts[0].by?.principal, parts.map(({ key }) => key)]);
   return byKeys
     .flatMap((group): Batch[] => {
       const variants = grouped(group, (parts) =>

@@ -11,20 +11,20 @@ import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/e
 import { brokerAt } from '../../entities/brokers.ts';
 import { positionsOf } from '../../entities/positions.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { blamedChanges, fixingChanges } from '../requests/blame.ts';
 import type { Changes } from './batches.ts';
 
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
-export const alterations = derived((cluster) =>
-  cluster.configs.changes().filter((change) => {
+export const alterations = derived((model) =>
+  model.configs.changes().filter((change) => {
     const { by, op, effect, inherited, from, to, at } = change;
     if (op === 'CREATE' || !mayHaveEffect(change) || inherited.length > 0) return false;
     if (by !== null) return true;
-    if (isOnlyDisagreement(change, cluster)) return false;
+    if (isOnlyDisagreement(change, model)) return false;
     const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
     // A starting broker fetches the old metadata log, so ignore changes from long before the capture.
-    return effect === 'changed' && isDynamic && !alternates(change) && !(elapsed(at, cluster.capture.start) > MAX_LAG_MILLIS);
+    return effect === 'changed' && isDynamic && !alternates(change) && !(elapsed(at, model.capture.start) > MAX_LAG_MILLIS);
   }),
 );
 
@@ -38,15 +38,13 @@ export function alternates({ isUndo, previous, next }: ConfigChange): boolean {
  * Whether an apparent change is only a disagreement: two brokers keep reporting different values, and neither was seen to change. Then we
  * can't tell which value is older.
  */
-function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, previous, next }: ConfigChange, cluster: Cluster): boolean {
+function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, previous, next }: ConfigChange, model: Model): boolean {
   if (resource.type !== TOPIC || previous !== null || next !== null || evidence.includes('metadata-log')) return false;
-  const { descriptions = [] } = cluster.configs.get(resource.type, resource.name, server) ?? {};
+  const { descriptions = [] } = model.configs.get(resource.type, resource.name, server) ?? {};
   const reportsOf = ({ value }: ConfigValue) => descriptions.filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
   const isLasting = ({ last }: ResourceDescription) => elapsed(at, last) >= PROPAGATION_MILLIS;
   const [old, current] = [reportsOf(from), reportsOf(to)];
-  return (
-    old.some(isLasting) && current.some(isLasting) && old.every((each) => brokerAt(cluster, each.server) !== brokerAt(cluster, server))
-  );
+  return old.some(isLasting) && current.some(isLasting) && old.every((each) => brokerAt(model, each.server) !== brokerAt(model, server));
 }
 
 function topicKey({ resource, key }: ConfigChange): string | null {
@@ -56,19 +54,19 @@ function topicKey({ resource, key }: ConfigChange): string | null {
 /** Twice the default of `log.retention.check.interval.ms`. */
 export const DELETION_MILLIS = 600_000;
 
-const resetsByTopic = derived((cluster) =>
+const resetsByTopic = derived((model) =>
   indexed(
-    positionsOf(cluster).filter(({ reset }) => reset !== null),
+    positionsOf(model).filter(({ reset }) => reset !== null),
     ({ topic }) => topic.likely,
   ),
 );
 
 /** Whether consumers of the topic got OFFSET_OUT_OF_RANGE soon after a change, and none did before it. */
-function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, cluster: Cluster): boolean {
+function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, model: Model): boolean {
   if (resource.type !== TOPIC) return false;
   const delays =
-    resetsByTopic(cluster)
-      .get(topicOfConfig(cluster, { resource, server }))
+    resetsByTopic(model)
+      .get(topicOfConfig(model, { resource, server }))
       ?.map(({ reset }) => elapsed(at, reset?.origin.last ?? null)) ?? [];
   return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
 }
@@ -80,28 +78,28 @@ const SETUP_MILLIS = 60_000;
  * Whether the client is still setting up a topic that it has just created, and that has no records yet. A key that an AlterConfigs request
  * resets by leaving it out never counts as setup.
  */
-function isTopicSetup({ resource, op, by, at, server }: ConfigChange, cluster: Cluster): boolean {
+function isTopicSetup({ resource, op, by, at, server }: ConfigChange, model: Model): boolean {
   if (op === 'RESET') return false;
-  const writes = cluster.configs.get(resource.type, resource.name, server)?.writes ?? [];
+  const writes = model.configs.get(resource.type, resource.name, server)?.writes ?? [];
   const end = countUntil(writes, at, ({ first }) => first);
   const creation = writes.slice(Math.max(0, end - LOOK_BACK), end).findLast((write) => isCreation(write) && isAccepted(write));
   if (creation === undefined || creation.client !== by?.client || !(elapsed(creation.last, at) < SETUP_MILLIS)) return false;
-  const { flows } = topicOfConfig(cluster, { resource, server });
+  const { flows } = topicOfConfig(model, { resource, server });
   return !flows.some(({ records, first }) => records > 0 && isAfter(at, first));
 }
 
 /** Whether records will be deleted sooner. Retention doesn't apply to a topic that is only compacted (`UnifiedLog.deleteOldSegments`). */
-export function cutsRetention(change: ConfigChange, cluster: Cluster): boolean {
+export function cutsRetention(change: ConfigChange, model: Model): boolean {
   const { resource, from, to, isUndo } = change;
   const key = topicKey(change);
   const usual = key === 'retention.ms' || key === 'retention.bytes' ? configKey(TOPIC, key)?.default : null;
   // kafka-configs doesn't read the value that it replaces. If the old value is unknown, consumers must have fallen out of range.
-  if (isUndo || !usual || !to.value || !(from.value || pushedConsumersOutOfRange(change, cluster))) return false;
+  if (isUndo || !usual || !to.value || !(from.value || pushedConsumersOutOfRange(change, model))) return false;
   const limit = (value: string) => (Number(value) < 0 || Number(value) >= 2 ** 63 ? Number.POSITIVE_INFINITY : Number(value));
   const deletes = (at?: ConfigChange['at']) =>
-    listItems(cluster.configs.valueAt(resource, 'cleanup.policy', at, change.server)?.value ?? 'delete').includes('delete');
+    listItems(model.configs.valueAt(resource, 'cleanup.policy', at, change.server)?.value ?? 'delete').includes('delete');
   if (!(limit(to.value) < limit(from.value || usual))) return false;
-  return resource.type !== TOPIC || ((deletes(change.notAfter) || deletes()) && !isTopicSetup(change, cluster));
+  return resource.type !== TOPIC || ((deletes(change.notAfter) || deletes()) && !isTopicSetup(change, model));
 }
 
 /** How a change endangers records. */
@@ -126,9 +124,9 @@ const COMPACTION = risk('compaction was enabled', 'compaction will keep only the
  * How a change endangers records. Null if it doesn't, or if it only undoes the previous change, fixes failing requests or sets up a new
  * topic.
  */
-export function riskOf(change: ConfigChange, cluster: Cluster): Risk | null {
+export function riskOf(change: ConfigChange, model: Model): Risk | null {
   const found = riskOfValues(change);
-  return found === null || change.isUndo || fixingChanges(cluster).has(change) || isTopicSetup(change, cluster) ? null : found;
+  return found === null || change.isUndo || fixingChanges(model).has(change) || isTopicSetup(change, model) ? null : found;
 }
 
 function riskOfValues(change: ConfigChange): Risk | null {
@@ -152,19 +150,19 @@ function riskOfValues(change: ConfigChange): Risk | null {
 }
 
 /** Whether a change broke requests, or endangers records. */
-export function isHarmful(change: ConfigChange, cluster: Cluster): boolean {
-  return blamedChanges(cluster).has(change) || cutsRetention(change, cluster) || riskOf(change, cluster) !== null;
+export function isHarmful(change: ConfigChange, model: Model): boolean {
+  return blamedChanges(model).has(change) || cutsRetention(change, model) || riskOf(change, model) !== null;
 }
 
 /** Two clients that undo each other's change only once may have coordinated that. */
 const MIN_CONFLICTING_CHANGES = 4;
 
 /** Series of changes in which two clients alternate, and at least one of them restores its own value. A new topic ends a series. */
-export const conflictingWrites = derived((cluster): Changes[] => {
+export const conflictingWrites = derived((model): Changes[] => {
   const found: Changes[] = [];
   const visited = new Set<ConfigChange>();
   const senderOf = (change: ConfigChange | undefined) => change?.by && `${change.by.client.serial} ${change.by.principal}`;
-  for (const first of alterations(cluster)) {
+  for (const first of alterations(model)) {
     if (first.by === null || first.next === null || visited.has(first)) continue;
     const series: [ConfigChange, ...ConfigChange[]] = [first];
     for (let next: ConfigChange | null = first.next; next?.by && next.op !== 'CREATE' && !next.isUnordered; next = next.next) {

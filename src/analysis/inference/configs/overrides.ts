@@ -5,7 +5,7 @@ import type { Resource } from '../../../protocol/decode/resources.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 /**
  * Kafka's internal topics. Brokers create them with the overrides that they need, such as the compaction that keeps committed offsets
@@ -30,7 +30,7 @@ export interface Override {
  * The values that hid a write to a broker default when it was made, and still do at the end of the capture: one list for the brokers, and
  * one for the topics. Empty lists are left out.
  */
-export function overridesOf(change: ConfigChange, { configs }: Cluster): Override[][] {
+export function overridesOf(change: ConfigChange, { configs }: Model): Override[][] {
   const { resource, to, op, by, effect, next, isSecret, isUndo, notAfter, server } = change;
   if (resource.type !== BROKER || change.inherited.length > 0 || next || isSecret || isUndo || effect === 'not-applied') return [];
   if (op !== 'DELETE' && !(to.isSet && to.value)) return [];

@@ -2,27 +2,27 @@ import { grouped } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/writes.ts';
 import { isAfter } from '../../../origin/instants.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';
 
 /** Whether the capture shows which overrides a resource had before a write. */
-export function hasKnownOverrides({ resource, first, server }: ConfigWrite, { configs }: Cluster): boolean {
+export function hasKnownOverrides({ resource, first, server }: ConfigWrite, { configs }: Model): boolean {
   const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name, server) ?? {};
   const earliest = [descriptions.find(({ isComplete }) => isComplete), writes.find((write) => replacesAll(write) && isAccepted(write))];
   return earliest.some((fact) => fact !== undefined && isAfter(first, fact.first));
 }
 
 /** The accepted alterations that are known to have changed nothing. */
-export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null> => {
-  const changes = cluster.configs.changes();
-  const isKnown = (by: ConfigWrite) => !isCreation(by) && (!replacesAll(by) || hasKnownOverrides(by, cluster));
+export const redundantWrites = derived((model): ReadonlySet<ConfigWrite | null> => {
+  const changes = model.configs.changes();
+  const isKnown = (by: ConfigWrite) => !isCreation(by) && (!replacesAll(by) || hasKnownOverrides(by, model));
   const writes = new Set(changes.filter(({ by, effect }) => effect === 'none' && by !== null && isKnown(by)).map(({ by }) => by));
   for (const { by, effect } of changes) if (effect !== 'none') writes.delete(by);
   return writes;
 });
 
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
-export function repeatsAmong(changes: readonly ConfigChange[], cluster: Cluster): Changes[] {
-  const redundant = changes.filter(({ by }) => redundantWrites(cluster).has(by));
-  return grouped(redundant, (change) => [senderKeyOf(cluster, change), change.by?.principal]);
+export function repeatsAmong(changes: readonly ConfigChange[], model: Model): Changes[] {
+  const redundant = changes.filter(({ by }) => redundantWrites(model).has(by));
+  return grouped(redundant, (change) => [senderKeyOf(model, change), change.by?.principal]);
 }

@@ -5,7 +5,7 @@ import { isOneBroker, isStaticChange } from '../../../configs/values.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { Changes } from './batches.ts';
 import { alternates } from './config-harm.ts';
 
@@ -16,9 +16,9 @@ export interface StaticChange {
   readonly changes: Changes;
 }
 
-export const staticChanges = derived((cluster): StaticChange[] => {
-  const all = cluster.configs.changes().filter((change) => isNewStaticValue(change, cluster));
-  const ofKeys = grouped(all, (change) => [clusterIdOf(cluster, change.server), brokerKeyOf(change)]);
+export const staticChanges = derived((model): StaticChange[] => {
+  const all = model.configs.changes().filter((change) => isNewStaticValue(change, model));
+  const ofKeys = grouped(all, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
   return ofKeys.flatMap((changes) => {
     // A key in hours changes together with the key in milliseconds that it gives its value to.
     const inMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === brokerKeyOf(changes[0]));
@@ -26,13 +26,13 @@ export const staticChanges = derived((cluster): StaticChange[] => {
       (one, other) => Number(isOneBroker(other.resource)) - Number(isOneBroker(one.resource)),
     );
     return grouped(ofBrokersFirst, ({ from, to }) => [from.value, to.value]).map((same) => ({
-      brokers: unique(same, ({ server }) => brokerAt(cluster, server)),
+      brokers: unique(same, ({ server }) => brokerAt(model, server)),
       changes: same,
     }));
   });
 });
 
-function isNewStaticValue(change: ConfigChange, { configs }: Cluster): boolean {
+function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
   const { resource, from, to, server, isSecret, by, inherited } = change;
   if (by !== null || inherited.length > 0) return false;
   if (!isStaticChange(change) || isSecret || from.value === null || to.value === null || isSameValue(from.value, to.value)) return false;

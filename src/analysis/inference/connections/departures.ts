@@ -1,8 +1,8 @@
 import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Connection, connectionOf } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { lacksPackets } from '../coverage.ts';
 
 /** The time that a closing client may take from its first close to its LeaveGroup. */
@@ -17,11 +17,11 @@ export interface Departure {
 }
 
 /** The members that closed their connection without leaving, if the capture would have shown them leave. */
-export const departuresWithoutLeaving = derived((cluster) =>
-  Array.from(cluster.groups.members()).flatMap((member): Departure | [] => {
-    const connection = isExpectedToLeave(member) ? connectionOf(cluster, member.latest) : undefined;
+export const departuresWithoutLeaving = derived((model) =>
+  Array.from(model.groups.members()).flatMap((member): Departure | [] => {
+    const connection = isExpectedToLeave(member) ? connectionOf(model, member.latest) : undefined;
     if (connection?.outcome !== 'closed-by-client' || connection.ended === null) return [];
-    return wouldShowLeaving(cluster, member, connection.ended) ? { member, connection, at: connection.ended } : [];
+    return wouldShowLeaving(model, member, connection.ended) ? { member, connection, at: connection.ended } : [];
   }),
 );
 
@@ -30,13 +30,13 @@ function isExpectedToLeave({ end, generation, instanceId, hasLostCoordinator }: 
   return end === null && generation > 0 && instanceId === null && !hasLostCoordinator;
 }
 
-function wouldShowLeaving(cluster: Cluster, { latest }: Member, closedAt: PacketPosition): boolean {
-  const lifeCycle = cluster.profiles.of(latest.client)?.lifeCycle;
+function wouldShowLeaving(model: Model, { latest }: Member, closedAt: PacketPosition): boolean {
+  const lifeCycle = model.profiles.of(latest.client)?.lifeCycle;
   if (lifeCycle === undefined) return false;
   const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
   if (mayHaveLeftAfter !== null && !isAfter(latest.first, mayHaveLeftAfter)) return false;
   if (lastDisconnect !== null && isAfter(lastDisconnect, latest.first)) return true;
   // The client still has other connections. If it gave up waiting for a response, it may have moved to a coordinator that isn't captured.
   const isAnswered = latest.responseState === 'answered';
-  return isAnswered && !lacksPackets(cluster) && elapsed(closedAt, cluster.capture.end) >= SHUTDOWN_MILLIS;
+  return isAnswered && !lacksPackets(model) && elapsed(closedAt, model.capture.end) >= SHUTDOWN_MILLIS;
 }

@@ -1,11 +1,11 @@
 import { inOrder } from '../../../origin/instants.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Exposure } from '../../model/connections.ts';
+import type { Model } from '../../model/model.ts';
 
 /**
  * The secrets that were sent in plaintext, sorted by time. A config doesn't count if a broker describes it as not sensitive anywhere in the
  * capture.
  */
-export function exposuresOf({ connections, configs }: Cluster): Exposure[] {
+export function exposuresOf({ connections, configs }: Model): Exposure[] {
   return inOrder(connections.exposures.all().filter(({ key }) => key === null || !configs.history.secrecy.isDescribedAsPlain(key)));
 }

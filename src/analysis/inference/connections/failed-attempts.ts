@@ -1,7 +1,7 @@
 import { indexed } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnections } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/stops.ts';
 import { lacksOneDirection } from '../coverage.ts';
 
@@ -12,21 +12,21 @@ const MIN_ATTEMPTS_AT_UNKNOWN_PORT = 3;
  * The connections that failed before they carried a Kafka request. A controller that is down sends nothing and is in no Metadata response,
  * so this includes servers that are not known to be part of the cluster.
  */
-export const failedConnections = derived((cluster): ReadonlySet<Connection> => {
-  const all = tcpConnections(cluster);
+export const failedConnections = derived((model): ReadonlySet<Connection> => {
+  const all = tcpConnections(model);
   // `localhost` has two addresses: a client that is refused at one tries the other.
   const openLocalPorts = new Set(
     all.flatMap(({ answer, server }) => (answer === 'accepted' && isLoopback(server.host) ? server.port : [])),
   );
   const isFallback = ({ server }: Connection) => ['::1', '127.0.0.1'].includes(server.host) && openLocalPorts.has(server.port);
-  const clientHosts = new Set(Array.from(cluster.profiles.all(), ({ client }) => client.host));
-  const isFromKafkaHost = ({ host }: Connection) => clientHosts.has(host) || brokersOnHost(cluster, host).length > 0;
+  const clientHosts = new Set(Array.from(model.profiles.all(), ({ client }) => client.host));
+  const isFromKafkaHost = ({ host }: Connection) => clientHosts.has(host) || brokersOnHost(model, host).length > 0;
   const failed = all.filter((each) =>
-    isNotAccepted(each) ? !isFallback(each) : isClosedInSilence(cluster, each) && !lacksOneDirection(cluster, each),
+    isNotAccepted(each) ? !isFallback(each) : isClosedInSilence(model, each) && !lacksOneDirection(model, each),
   );
   return new Set(
     [...indexed(failed, ({ server }) => server)].flatMap(([server, attempts]) => {
-      if (isForKafka(cluster, server) || hasKafkaPort(server.address)) return attempts;
+      if (isForKafka(model, server) || hasKafkaPort(server.address)) return attempts;
       const own = attempts.filter((each) => isNotAccepted(each) && isFromKafkaHost(each));
       return own.length >= MIN_ATTEMPTS_AT_UNKNOWN_PORT && !hasForeignPort(server.address) ? own : [];
     }),
@@ -34,7 +34,7 @@ export const failedConnections = derived((cluster): ReadonlySet<Connection> => {
 });
 
 /** A proxy refuses a client by accepting its connection and closing it without a reply. */
-function isClosedInSilence({ network }: Cluster, { outcome, attempts, serverBytes, stream }: Connection): boolean {
+function isClosedInSilence({ network }: Model, { outcome, attempts, serverBytes, stream }: Connection): boolean {
   const isClosed = outcome === 'closed-by-server' || outcome === 'reset-by-network';
   return isClosed && attempts > 0 && serverBytes === 0 && network.byStream.get(stream)?.client === undefined;
 }

@@ -1,6 +1,6 @@
 import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
 import type { Origin } from '../../../origin/origin.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 
 /** A smaller difference in size may be a coincidence. */
 const MIN_FACTOR = 2;
@@ -21,9 +21,9 @@ const lastProduces = derived(({ connections }) =>
 );
 
 /** Null unless all of `closing` are far larger than all other such requests that are known. */
-export function oversizedProduces(cluster: Cluster, closing: readonly Origin[]): OversizedProduces | null {
+export function oversizedProduces(model: Model, closing: readonly Origin[]): OversizedProduces | null {
   const origins = new Set(closing);
-  const all = [...new Set(closing.map(({ client }) => client))].flatMap((client) => lastProduces(cluster).get(client) ?? []);
+  const all = [...new Set(closing.map(({ client }) => client))].flatMap((client) => lastProduces(model).get(client) ?? []);
   const sizes = all.flatMap(({ origin, bytes }) => (origins.has(origin) ? bytes : []));
   const others = sumOf(all, ({ earlier }) => earlier + 1) - sizes.length;
   const largestOtherBytes = maxOf(all, ({ origin, bytes, earlierBytes }) => Math.max(earlierBytes, origins.has(origin) ? 0 : bytes));

@@ -4,7 +4,7 @@ import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
 
 /** Fewer connections may have ended in the same way by coincidence. */
@@ -34,12 +34,12 @@ const MAX_LOGIN_BYTES = 16 << 10;
  */
 type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
 
-const byEnding = derived((cluster) => {
-  const all = tcpConnections(cluster).filter(({ server }) => carriesKafka(cluster, server));
+const byEnding = derived((model) => {
+  const all = tcpConnections(model).filter(({ server }) => carriesKafka(model, server));
   const groups = grouped(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
     let older: Connection | null = null;
     const endings = indexed(ofPath, (connection) => {
-      const ending = endingOf(cluster, connection, older);
+      const ending = endingOf(model, connection, older);
       if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
       return ending;
     });
@@ -50,8 +50,8 @@ const byEnding = derived((cluster) => {
 });
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
-export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Connection>[] {
-  return (byEnding(cluster).get(ending) ?? []).map(([, group]) => group);
+export function shortConnections(model: Model, ending: Ending): NonEmpty<Connection>[] {
+  return (byEnding(model).get(ending) ?? []).map(([, group]) => group);
 }
 
 function outlives({ ended }: Connection, other: Connection | null): boolean {
@@ -77,14 +77,14 @@ function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): 
 }
 
 /** `older` is the earlier connection of the same peer that the server kept open longest. */
-function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
+function endingOf(model: Model, connection: Connection, older: Connection | null): Ending | null {
   const { attempts, answer, first, ended, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   const millis = elapsed(first, ended);
   const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
-  if (!isShort || lacksOneDirection(cluster, connection)) return null;
+  if (!isShort || lacksOneDirection(model, connection)) return null;
   if (serverBytes === 0)
-    return older !== null && isRejected(connection, older) && beginsValidly(cluster, connection, older) ? 'rejected' : null;
-  if (cluster.network.byStream.has(connection.stream)) return outcome === 'closed-by-client' ? 'done' : null;
+    return older !== null && isRejected(connection, older) && beginsValidly(model, connection, older) ? 'rejected' : null;
+  if (model.network.byStream.has(connection.stream)) return outcome === 'closed-by-client' ? 'done' : null;
   return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
 }
 
@@ -114,16 +114,16 @@ function isRejected({ first, ended, outcome }: Connection, older: Connection): b
 }
 
 /** Whether the client gave the server no reason to close. */
-function beginsValidly(cluster: Cluster, { clientFirstBytes, clientBytes, server }: Connection, older: Connection): boolean {
+function beginsValidly(model: Model, { clientFirstBytes, clientBytes, server }: Connection, older: Connection): boolean {
   if (clientBytes === 0) return true;
-  if (!speaksPlaintextKafka(cluster, server)) return isTls(clientFirstBytes);
+  if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes);
   // A broker before Kafka 0.10 closes the connection when it receives ApiVersions.
-  const acceptsApiVersions = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
+  const acceptsApiVersions = older.attempts === 0 || model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
   return acceptsApiVersions && uint16(clientFirstBytes, 0) === 0 && uint16(clientFirstBytes, 4) === API_VERSIONS;
 }
 
 /** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
-export function unexplainedTls(cluster: Cluster, ending: Ending): Connection[] {
-  const { alerted } = cluster.network;
-  return shortConnections(cluster, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
+export function unexplainedTls(model: Model, ending: Ending): Connection[] {
+  const { alerted } = model.network;
+  return shortConnections(model, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
 }

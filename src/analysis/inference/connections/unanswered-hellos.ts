@@ -2,7 +2,7 @@ import { indexed } from '../../../base/collections.ts';
 import type { Server } from '../../../origin/server.ts';
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { shortConnections } from './short-connections.ts';
 
@@ -16,20 +16,20 @@ const tlsAddresses = derived(({ connections }) => {
   return new Set(encrypted.map(({ server }) => server));
 });
 
-export function usesTls(cluster: Cluster, { address }: Server): boolean {
-  return tlsAddresses(cluster).has(address);
+export function usesTls(model: Model, { address }: Server): boolean {
+  return tlsAddresses(model).has(address);
 }
 
 /**
  * The connections that a server closed after the ClientHello without a reply, unless an outage or a connection limit explains that.
  * `atTlsListeners` went to an address that uses TLS on other connections. `others` may have gone to plaintext listeners.
  */
-export const unansweredHellos = derived((cluster) => {
-  const limited = new Set(shortConnections(cluster, 'rejected').map(([{ server }]) => server));
-  const isPlaintext = ({ server }: Connection) => speaksPlaintextKafka(cluster, server);
-  const closed = tcpConnections(cluster)
-    .filter((each) => serverClosedAfter(isTls, each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each))
+export const unansweredHellos = derived((model) => {
+  const limited = new Set(shortConnections(model, 'rejected').map(([{ server }]) => server));
+  const isPlaintext = ({ server }: Connection) => speaksPlaintextKafka(model, server);
+  const closed = tcpConnections(model)
+    .filter((each) => serverClosedAfter(isTls, each) && isForKafka(model, each.server) && !outageConnections(model).has(each))
     .filter((each) => isPlaintext(each) || !limited.has(each.server));
-  const byTls = indexed(closed, (each) => !isPlaintext(each) && usesTls(cluster, each.server));
+  const byTls = indexed(closed, (each) => !isPlaintext(each) && usesTls(model, each.server));
   return { atTlsListeners: byTls.get(true) ?? [], others: byTls.get(false) ?? [] };
 });

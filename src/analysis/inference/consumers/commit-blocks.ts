@@ -2,8 +2,8 @@ import { indexed, lastWhere, maxOf, type NonEmpty } from '../../../base/collecti
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { confirmedUntil } from './commit-coverage.ts';
@@ -50,31 +50,31 @@ export interface CommitBlock extends Span {
   readonly isOverdue: boolean;
 }
 
-export function* commitBlocksOf(cluster: Cluster): Generator<CommitBlock> {
-  for (const all of offsetsByGroup(cluster).values()) {
-    if (!all.some((lag) => hasRecordsWaiting(cluster, lag))) continue;
-    for (const [consumer, own] of indexed(all, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint))
-      if (consumer !== undefined) yield* blocksOfConsumer(cluster, own);
+export function* commitBlocksOf(model: Model): Generator<CommitBlock> {
+  for (const all of offsetsByGroup(model).values()) {
+    if (!all.some((lag) => hasRecordsWaiting(model, lag))) continue;
+    for (const [consumer, own] of indexed(all, (lag) => ownerOf(model, lag) ?? lag.committer?.endpoint))
+      if (consumer !== undefined) yield* blocksOfConsumer(model, own);
   }
 }
 
-function hasRecordsWaiting({ capture }: Cluster, lag: CommittedOffset): boolean {
+function hasRecordsWaiting({ capture }: Model, lag: CommittedOffset): boolean {
   if (lag.unsettledCommits > 0 || secondsAt(capture.end) - movedAt(lag) < MIN_STALL_SECONDS) return false;
   return (lag.log?.highWatermark.value ?? 0) - firstUncommittedOffset(lag) >= MIN_RECORDS;
 }
 
-function* blocksOfConsumer(cluster: Cluster, own: NonEmpty<CommittedOffset>): Generator<CommitBlock> {
+function* blocksOfConsumer(model: Model, own: NonEmpty<CommittedOffset>): Generator<CommitBlock> {
   const moved = own.filter(({ committed }) => (committed.value ?? 0) > (committed.first?.value ?? 0));
   if (moved.length === 0) return;
   const lastCommitAt = maxOf(own, ({ committer }) => secondsAt(committer?.last));
-  const fetched = own.flatMap((lag) => (hasRecordsWaiting(cluster, lag) && fetchedBeyond(cluster, lag)) || []);
+  const fetched = own.flatMap((lag) => (hasRecordsWaiting(model, lag) && fetchedBeyond(model, lag)) || []);
   if (fetched.length > MAX_BLOCKED_PARTITIONS) return;
   for (const { committedOffset, offset, position } of fetched) {
-    const owner = ownerOf(cluster, committedOffset);
+    const owner = ownerOf(model, committedOffset);
     const writtenAt = committedOffset.log?.highWatermark.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? 0;
     const waitingSince = Math.max(movedAt(committedOffset), writtenAt);
     const from = Math.max(waitingSince, position.behind?.first?.time ?? 0);
-    const span = { from, to: Math.min(lastCommitAt, confirmedUntil(cluster, committedOffset, owner)) };
+    const span = { from, to: Math.min(lastCommitAt, confirmedUntil(model, committedOffset, owner)) };
     const advanced = moved.filter((lag) => movedAt(lag) > from);
     if (advanced.length === 0 || span.to - maxOf(advanced, (lag) => caughtUpAt(lag, from)) < MIN_STALL_SECONDS) continue;
     if (lengthOf(span) <= STALL_FACTOR * longestWait(committedOffset, null)) continue;
@@ -85,7 +85,7 @@ function* blocksOfConsumer(cluster: Cluster, own: NonEmpty<CommittedOffset>): Ge
       position,
       advanced,
       survivedRestart:
-        position.deliveredFrom <= offset && predecessorEnd(cluster, committedOffset, owner) - waitingSince >= AUTO_COMMIT_MILLIS / 1000,
+        position.deliveredFrom <= offset && predecessorEnd(model, committedOffset, owner) - waitingSince >= AUTO_COMMIT_MILLIS / 1000,
       isFetching: secondsAt(position.behind?.seen) > middleOf(span),
       isOverdue: showsUsualInterval(committedOffset) || secondsAt(committedOffset.committer?.last) > middleOf(span),
     };
@@ -94,24 +94,24 @@ function* blocksOfConsumer(cluster: Cluster, own: NonEmpty<CommittedOffset>): Ge
 
 /** Null unless several records beyond the committed offset were fetched. */
 function fetchedBeyond(
-  cluster: Cluster,
+  model: Model,
   committedOffset: CommittedOffset,
 ): Pick<CommitBlock, 'committedOffset' | 'offset' | 'position'> | null {
   const offset = firstUncommittedOffset(committedOffset);
-  const beyond = positionsOfGroup(cluster, committedOffset).filter(({ furthest }) => furthest - offset >= MIN_RECORDS);
+  const beyond = positionsOfGroup(model, committedOffset).filter(({ furthest }) => furthest - offset >= MIN_RECORDS);
   if (beyond.length === 0) return null;
   return { committedOffset, offset, position: beyond.reduce((one, other) => (other.furthest >= one.furthest ? other : one)) };
 }
 
-const lastRequests = derived((cluster) => {
+const lastRequests = derived((model) => {
   const times = ({ members }: Membership) => members.map(({ latest }) => secondsOf(latest.last)).sort((one, other) => one - other);
-  return new Map(Array.from(memberships(cluster), ([group, membership]) => [group, times(membership)]));
+  return new Map(Array.from(memberships(model), ([group, membership]) => [group, times(membership)]));
 });
 
 /** When the last member that was gone before `owner` joined sent its last request; 0 if there is none. */
-function predecessorEnd(cluster: Cluster, { group }: CommittedOffset, owner: Member | null): number {
+function predecessorEnd(model: Model, { group }: CommittedOffset, owner: Member | null): number {
   if (!owner?.isNew) return 0;
-  return lastWhere(lastRequests(cluster).get(group) ?? [], (time) => time < secondsOf(owner.origin.first)) ?? 0;
+  return lastWhere(lastRequests(model).get(group) ?? [], (time) => time < secondsOf(owner.origin.first)) ?? 0;
 }
 
 /** When the consumer had committed all records that a partition had at `time`; infinite if it never had. */

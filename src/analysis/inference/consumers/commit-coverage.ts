@@ -6,8 +6,8 @@ import { assignedPartitions } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
@@ -23,50 +23,49 @@ const SEARCH_STEPS = 32;
  * The time, in seconds since 1970, until which a committed offset is known to be unchanged: it was fetched or committed again with the same
  * value, or the partition's owner was fully captured and sent no commit.
  */
-export function confirmedUntil(cluster: Cluster, lag: CommittedOffset, owner: Member | null): number {
+export function confirmedUntil(model: Model, lag: CommittedOffset, owner: Member | null): number {
   const { seen } = lag.committed;
-  if (owner === null || seen === null || !hasOwnedSince(cluster, lag, owner, seen)) return secondsAt(seen);
+  if (owner === null || seen === null || !hasOwnedSince(model, lag, owner, seen)) return secondsAt(seen);
   // With transactions, the producer commits the offsets, on a connection of its own.
   const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
   const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
   const times = Array.from({ length: SEARCH_STEPS }, (_, step) => to - ((to - from) * (SEARCH_STEPS - 1 - step)) / SEARCH_STEPS);
-  return lastWhere(times, (time) => places.every((place) => wouldShow(cluster, place, seen, instantAt(time)))) ?? from;
+  return lastWhere(times, (time) => places.every((place) => wouldShow(model, place, seen, instantAt(time)))) ?? from;
 }
 
-const participantsByMember = derived((cluster) => indexed(cluster.groups.participants.all(), ({ member }) => member));
+const participantsByMember = derived((model) => indexed(model.groups.participants.all(), ({ member }) => member));
 const assignments = derived(() => new Map<Participant, ReadonlySet<Partition>>());
 
 /** Whether a member has had a partition since a time, on one connection. An incremental rebalance leaves a member most of its partitions. */
-function hasOwnedSince(cluster: Cluster, { member, partition }: CommittedOffset, owner: Member, since: PacketPosition): boolean {
+function hasOwnedSince(model: Model, { member, partition }: CommittedOffset, owner: Member, since: PacketPosition): boolean {
   if (secondsOf(owner.steadySince) <= secondsOf(since)) return true;
   if (member !== owner || secondsOf(owner.connectedSince) > secondsOf(since)) return false;
-  const keeps = (each: Participant) =>
-    interned(assignments(cluster), each, () => new Set(assignedPartitions(cluster, each))).has(partition);
-  return (participantsByMember(cluster).get(owner) ?? []).every((each) => !isAfter(each.origin.last, since) || keeps(each));
+  const keeps = (each: Participant) => interned(assignments(model), each, () => new Set(assignedPartitions(model, each))).has(partition);
+  return (participantsByMember(model).get(owner) ?? []).every((each) => !isAfter(each.origin.last, since) || keeps(each));
 }
 
 /** Whether the capture would show further requests of the consumer. They also vanish from a capture when its coordinator moves or stops. */
-export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner: Member | null): boolean {
+export function wouldShowRequests(model: Model, lag: CommittedOffset, owner: Member | null): boolean {
   const latest = owner?.latest ?? lag.committer;
   if (latest === null) return false;
-  const connection = connectionOf(cluster, latest);
+  const connection = connectionOf(model, latest);
   if (connection?.endedBy === 'server' && elapsed(latest.last, connection.ended) < IDLE_MILLIS) return false;
-  return !owner?.hasLostCoordinator && wouldShow(cluster, latest, lag.committed.seen ?? latest.last, null);
+  return !owner?.hasLostCoordinator && wouldShow(model, latest, lag.committed.seen ?? latest.last, null);
 }
 
 /** Whether the capture has all members of the group that owns these offsets, and would show a new member. */
-export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
-  return isCapturedAtCoordinator(cluster, lags[0]) && !lacksCommits(lags);
+export function wouldShowAllMembers(model: Model, lags: NonEmpty<CommittedOffset>): boolean {
+  return isCapturedAtCoordinator(model, lags[0]) && !lacksCommits(lags);
 }
 
 /** Whether the capture was taken at the coordinator of the offset's group, and no rebalance contradicts that. */
-export function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedOffset): boolean {
-  return isCapturedAtServer(cluster, server) && !partlySeenGroups(cluster).has(group);
+export function isCapturedAtCoordinator(model: Model, { server, group }: CommittedOffset): boolean {
+  return isCapturedAtServer(model, server) && !partlySeenGroups(model).has(group);
 }
 
 /** Groups with a rebalance that names a member whose requests are not in the capture. */
-const partlySeenGroups = derived((cluster) => {
-  const partial = rebalancesOf(cluster).filter(
+const partlySeenGroups = derived((model) => {
+  const partial = rebalancesOf(model).filter(
     ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
   );
   return new Set(partial.map(({ group }) => group));

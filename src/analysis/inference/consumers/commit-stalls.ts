@@ -3,8 +3,8 @@ import type { Group } from '../../entities/groups.ts';
 import { isGone, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Topic } from '../../entities/topics.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { wouldShow } from '../coverage.ts';
@@ -91,26 +91,25 @@ interface ConsumerState {
   readonly newestWrittenAt: number;
 }
 
-export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
-  for (const all of offsetsByGroup(cluster).values()) {
-    const open = new Set(all.filter((lag) => mayStillBeStalled(cluster, lag)));
-    if (open.size === 0 && !all.some((lag) => pastStall(cluster, lag))) continue;
-    const group = stateOfGroup(cluster, all);
-    for (const [memberOrEndpoint, own] of indexed(all, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint)) {
+export function* stallsOf(model: Model): Generator<CommitStall> {
+  for (const all of offsetsByGroup(model).values()) {
+    const open = new Set(all.filter((lag) => mayStillBeStalled(model, lag)));
+    if (open.size === 0 && !all.some((lag) => pastStall(model, lag))) continue;
+    const group = stateOfGroup(model, all);
+    for (const [memberOrEndpoint, own] of indexed(all, (lag) => ownerOf(model, lag) ?? lag.committer?.endpoint)) {
       const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
       const consumer = { group, owner, ...progressOf(memberOrEndpoint === undefined ? all : own) };
       for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
-        const current = ofTopic.flatMap((lag) => (open.has(lag) && currentStall(cluster, lag, consumer)) || []);
-        const past = ofTopic.flatMap((lag) => pastStall(cluster, lag) ?? []);
-        for (const same of indexed([...current, ...past], ({ state }) => state).values())
-          yield* unusuallyLong(cluster, same, owner, ofTopic);
+        const current = ofTopic.flatMap((lag) => (open.has(lag) && currentStall(model, lag, consumer)) || []);
+        const past = ofTopic.flatMap((lag) => pastStall(model, lag) ?? []);
+        for (const same of indexed([...current, ...past], ({ state }) => state).values()) yield* unusuallyLong(model, same, owner, ofTopic);
       }
     }
   }
 }
 
 /** A cheap first check: at the end of the capture, the offset has not moved for an unusually long time. */
-function mayStillBeStalled({ capture }: Cluster, lag: CommittedOffset): boolean {
+function mayStillBeStalled({ capture }: Model, lag: CommittedOffset): boolean {
   if (lag.unsettledCommits > 0) return false;
   const span = whileWaiting(lag, firstUncommittedOffset(lag), movedAt(lag), secondsAt(capture.end));
   return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(lag, null);
@@ -126,17 +125,17 @@ function whileWaiting(committedOffset: CommittedOffset, offset: number, since: n
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
 }
 
-function stateOfGroup(cluster: Cluster, committedOffsets: NonEmpty<CommittedOffset>): GroupState {
-  const { members = [], rebalances } = memberships(cluster).get(committedOffsets[0].group) ?? {};
+function stateOfGroup(model: Model, committedOffsets: NonEmpty<CommittedOffset>): GroupState {
+  const { members = [], rebalances } = memberships(model).get(committedOffsets[0].group) ?? {};
   const topics = new Set(committedOffsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
-  const isEmpty = members.every((member) => isGone(cluster, member));
+  const isEmpty = members.every((member) => isGone(model, member));
   const hasUnknownAssignment = members.some(
     ({ isNew, assignment, origin, latest }) =>
       !isNew && assignment === null && secondsOf(latest.last) - secondsOf(origin.first) >= MIN_STALL_SECONDS,
   );
   return {
     isEmpty,
-    isCertainlyEmpty: isEmpty && wouldShowAllMembers(cluster, committedOffsets),
+    isCertainlyEmpty: isEmpty && wouldShowAllMembers(model, committedOffsets),
     rebalancedAt: secondsAt(rebalances?.last),
     mayRead: (topic) => hasUnknownAssignment && (topics.size === 0 || topics.has(topic)),
   };
@@ -149,21 +148,21 @@ function progressOf(committedOffsets: readonly CommittedOffset[]): Pick<Consumer
 }
 
 /** The stall of an offset that did not move again before the capture ended, and that passes {@link mayStillBeStalled}. */
-function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
+function currentStall(model: Model, committedOffset: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
   const { group, owner } = consumer;
   if (owner === null && committedOffset.commits <= MIN_INTERVALS && !group.mayRead(committedOffset.topic)) return null;
 
   const offset = firstUncommittedOffset(committedOffset);
-  const confirmed = confirmedUntil(cluster, committedOffset, owner);
+  const confirmed = confirmedUntil(model, committedOffset, owner);
   const idleSince = Math.max(movedAt(committedOffset), consumer.advancedAt);
   const lastRequestAt = secondsAt((owner?.latest ?? committedOffset.committer)?.last);
   const logSeen = secondsAt(committedOffset.log?.highWatermark.seen);
   const hasLeft = owner?.end?.how === 'left';
-  const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, committedOffset, owner);
+  const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(model, committedOffset, owner);
   const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestAt;
 
   const absence = isAbsent && !hasRebalanced ? whileWaiting(committedOffset, offset, idleSince, logSeen) : null;
-  if (absence !== null && ceasedFetching(cluster, committedOffset, absence, hasLeft)) {
+  if (absence !== null && ceasedFetching(model, committedOffset, absence, hasLeft)) {
     const isUnconfirmed = confirmed < middleOf(absence) && !group.isCertainlyEmpty;
     return { ...absence, committedOffset, offset, state: hasLeft ? 'left' : 'silent', isUnconfirmed };
   }
@@ -183,41 +182,41 @@ function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consum
  * Whether the group stopped fetching the partition. Unless its member left, the log must have grown at a broker that the group used to
  * fetch from; otherwise the group may just be fetching elsewhere.
  */
-function ceasedFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span, hasLeft: boolean): boolean {
+function ceasedFetching(model: Model, committedOffset: CommittedOffset, span: Span, hasLeft: boolean): boolean {
   // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
-  const isReplaced = startsIn(cluster, committedOffset.partition).latestWithoutGroup > movedAt(committedOffset);
-  const hasGrown = positionsOfGroup(cluster, committedOffset).some((position) => grewAt(position, span.from, span.to));
-  return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, committedOffset, span);
+  const isReplaced = startsIn(model, committedOffset.partition).latestWithoutGroup > movedAt(committedOffset);
+  const hasGrown = positionsOfGroup(model, committedOffset).some((position) => grewAt(position, span.from, span.to));
+  return (hasLeft || hasGrown) && !isReplaced && !isFetching(model, committedOffset, span);
 }
 
-function isFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span): boolean {
+function isFetching(model: Model, committedOffset: CommittedOffset, span: Span): boolean {
   const logEnd = committedOffset.log?.highWatermark.value;
-  return positionsOfGroup(cluster, committedOffset).some(
+  return positionsOfGroup(model, committedOffset).some(
     ({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd,
   );
 }
 
 /** The longest stall after which the offset moved again. */
-function pastStall(cluster: Cluster, committedOffset: CommittedOffset): PartitionStall | null {
+function pastStall(model: Model, committedOffset: CommittedOffset): PartitionStall | null {
   if (committedOffset.pause === null) return null;
   const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
   const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.last));
   if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(committedOffset, whole)) return null;
-  const isCovered = isOneMember && wouldShow(cluster, endedBy, confirmed, endedBy.last);
+  const isCovered = isOneMember && wouldShow(model, endedBy, confirmed, endedBy.last);
   const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
   return span && { ...span, committedOffset, offset, state: 'resumed' };
 }
 
 /** Keeps the stalls that are much longer than their consumer's usual commit interval. `siblings` are all its offsets in the topic. */
 function unusuallyLong(
-  cluster: Cluster,
+  model: Model,
   all: NonEmpty<PartitionStall>,
   owner: Member | null,
   siblings: readonly CommittedOffset[],
 ): CommitStall[] {
   const longest = all.reduce((one, other) => (lengthOf(other) > lengthOf(one) ? other : one));
   const isOver = longest.state === 'resumed';
-  const fetching = !isOver && isFetching(cluster, longest.committedOffset, longest);
+  const fetching = !isOver && isFetching(model, longest.committedOffset, longest);
   // A sink that commits a partition whenever a file is full has a different interval for each partition.
   const peers = fetching ? all.map(({ committedOffset }) => committedOffset) : siblings;
   const usual = maxOf(peers, (committedOffset) => longestWait(committedOffset, isOver ? longest : null));

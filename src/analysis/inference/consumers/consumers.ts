@@ -5,8 +5,8 @@ import { memberships, membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { FetchPosition, Reading } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 
 // Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and
@@ -25,19 +25,19 @@ export function readerKey({ origin, partition }: Reading): string {
 const assigneesByGroup = derived(() => new Map<Group, Map<Partition, Member>>());
 
 /** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
-export function ownerOf(cluster: Cluster, lag: CommittedOffset): Member | null {
+export function ownerOf(model: Model, lag: CommittedOffset): Member | null {
   const { member, committer, group, partition } = lag;
-  const assignees = interned(assigneesByGroup(cluster), group, () => assigneesOf(cluster, group));
+  const assignees = interned(assigneesByGroup(model), group, () => assigneesOf(model, group));
   const assignee = assignees.get(partition);
   if (assignee !== undefined && assignee.generation >= (member?.generation ?? 0)) return assignee;
   return member !== null && secondsOf(member.steadySince) <= secondsAt(committer?.last) ? member : null;
 }
 
-function assigneesOf(cluster: Cluster, group: Group): Map<Partition, Member> {
+function assigneesOf(model: Model, group: Group): Map<Partition, Member> {
   const assignees = new Map<Partition, Member>();
-  for (const member of [...membersOf(cluster, group)].sort((one, other) => one.generation - other.generation)) {
-    const known = topicsOfMember(cluster, member);
-    for (const partition of known ? assignedPartitions(cluster, known) : []) assignees.set(partition, member);
+  for (const member of [...membersOf(model, group)].sort((one, other) => one.generation - other.generation)) {
+    const known = topicsOfMember(model, member);
+    for (const partition of known ? assignedPartitions(model, known) : []) assignees.set(partition, member);
   }
   return assignees;
 }
@@ -54,8 +54,8 @@ export function grewAt({ origin, partition }: FetchPosition, from: number, to: n
   );
 }
 
-export const withSharedId = derived((cluster) => {
-  const namesakes = [...memberships(cluster).values()].flatMap(({ members }) => [
+export const withSharedId = derived((model) => {
+  const namesakes = [...memberships(model).values()].flatMap(({ members }) => [
     ...indexed(members, ({ origin }) => origin.client.id).values(),
   ]);
   return new Set(namesakes.filter(({ length }) => length > 1).flat());

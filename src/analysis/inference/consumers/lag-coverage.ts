@@ -5,8 +5,8 @@ import { topicsOfMember } from '../../entities/assignments.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
 import { flowsOf } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
 import { AUTO_COMMIT_MILLIS } from './commit-rhythm.ts';
@@ -34,13 +34,13 @@ const FRESH_SECONDS = AUTO_COMMIT_MILLIS / 1000;
  * The time after which the capture would not show a commit of this offset; null if it would show one up to `end`. Times are seconds since
  * 1970.
  */
-export function commitsSeenUntil(cluster: Cluster, lag: CommittedOffset, end: number): number | null {
+export function commitsSeenUntil(model: Model, lag: CommittedOffset, end: number): number | null {
   const latest = lag.atEnd ?? lag;
-  const last = lastActiveMembers(cluster).get(latest.group);
+  const last = lastActiveMembers(model).get(latest.group);
   const coordinatedUntil = last !== undefined && isCutOff(last) ? secondsOf(last.latest.last) : end;
   const seen = secondsAt(latest.committed.seen);
   // An offset that was seen afterwards shows that the capture has the coordinator again.
-  const until = Math.max(seen, Math.min(seen > coordinatedUntil ? end : coordinatedUntil, commitsVisibleUntil(cluster, latest, end)));
+  const until = Math.max(seen, Math.min(seen > coordinatedUntil ? end : coordinatedUntil, commitsVisibleUntil(model, latest, end)));
   return end - until > FRESH_SECONDS ? until : null;
 }
 
@@ -48,31 +48,31 @@ export function commitsSeenUntil(cluster: Cluster, lag: CommittedOffset, end: nu
  * The sum of `lags` at the end of each interval. It is null for an interval in which the capture would show the commits of none of the
  * partitions, unless the sum is 0.
  */
-export function knownLagSums(cluster: Cluster, lags: readonly CommittedOffset[], ends: readonly number[]): (number | null)[] {
+export function knownLagSums(model: Model, lags: readonly CommittedOffset[], ends: readonly number[]): (number | null)[] {
   const end = ends.at(-1) ?? 0;
-  const until = maxOf(lags, (lag) => commitsSeenUntil(cluster, lag, end) ?? end);
+  const until = maxOf(lags, (lag) => commitsSeenUntil(model, lag, end) ?? end);
   return lagSums(lags, ends).map((sum, at) => (sum === 0 || (ends[at - 1] ?? 0) < until ? sum : null));
 }
 
-function commitsVisibleUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
-  const member = ownerOf(cluster, lag) ?? possibleOwner(cluster, lag);
+function commitsVisibleUntil(model: Model, lag: CommittedOffset, end: number): number {
+  const member = ownerOf(model, lag) ?? possibleOwner(model, lag);
   const absence = member?.absence;
   // Until the offset is seen again, the capture lacks what the member committed elsewhere.
   if (absence && elapsed(absence.first, absence.last) > AUTO_COMMIT_MILLIS && secondsOf(absence.last) > secondsAt(lag.committed.seen))
     return secondsOf(absence.first);
   if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
-  if (isCapturedAtCoordinator(cluster, lag)) return end;
+  if (isCapturedAtCoordinator(model, lag)) return end;
   if (member !== null) return memberVisibleUntil(member, end);
   if (lag.member !== null || lag.committer === null) return 0;
-  return maxOf(fetchesByReader(cluster).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ origin }) =>
+  return maxOf(fetchesByReader(model).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ origin }) =>
     secondsOf(origin.last),
   );
 }
 
-const lastActiveMembers = derived((cluster) => {
+const lastActiveMembers = derived((model) => {
   const members = new Map<Group, Member>();
-  for (const member of cluster.groups.members()) {
-    const group = groupAt(cluster, member.groupId, member.latest.server);
+  for (const member of model.groups.members()) {
+    const group = groupAt(model, member.groupId, member.latest.server);
     if (!isAfter((members.get(group) ?? member).latest.last, member.latest.last)) members.set(group, member);
   }
   return members;
@@ -86,8 +86,8 @@ function isCutOff({ latest, end, hasLostCoordinator, disconnectedAt, sessionTime
 }
 
 /** The member that committed last, unless the capture shows that member's assignment (which, without an owner, lacks the partition). */
-function possibleOwner(cluster: Cluster, { member }: CommittedOffset): Member | null {
-  return member !== null && topicsOfMember(cluster, member)?.assignment === undefined ? member : null;
+function possibleOwner(model: Model, { member }: CommittedOffset): Member | null {
+  return member !== null && topicsOfMember(model, member)?.assignment === undefined ? member : null;
 }
 
 function memberVisibleUntil(member: Member, end: number): number {
@@ -99,7 +99,7 @@ function memberVisibleUntil(member: Member, end: number): number {
   return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
 }
 
-const fetchesByReader = derived((cluster) => {
-  const fetches = flowsOf(cluster).filter(({ role }) => role === 'consumer');
+const fetchesByReader = derived((model) => {
+  const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
   return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic.serial}`);
 });

@@ -5,7 +5,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import { isMemberOf } from '../../entities/memberships.ts';
 import { positionsOf } from '../../entities/positions.ts';
 import type { Flow, Partition, Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
 import { wouldShow } from '../coverage.ts';
@@ -20,22 +20,22 @@ export interface PartialReader {
   readonly omitted: readonly Partition[];
 }
 
-const positionsByTopic = derived((cluster) => indexed(positionsOf(cluster), ({ topic }) => topic));
-const fetchersByClient = derived((cluster) => indexed(cluster.fetchers.all(), ({ latest }) => latest.origin.client));
+const positionsByTopic = derived((model) => indexed(positionsOf(model), ({ topic }) => topic));
+const fetchersByClient = derived((model) => indexed(model.fetchers.all(), ({ latest }) => latest.origin.client));
 const knownReaders = derived(() => new Map<Topic, ReadonlyMap<Client, PartialReader>>());
 
 /**
  * The clients that leave out some partitions of a topic. That is normal for the members of a group. Clients whose group is unknown may be
  * members too, so one of them counts only if it leaves out a partition that none of the others has taken.
  */
-export function partialReadersOf(cluster: Cluster, topic: Topic): ReadonlyMap<Client, PartialReader> {
-  return interned(knownReaders(cluster), topic, () => {
-    const positions = indexed(positionsByTopic(cluster).get(topic) ?? [], ({ origin }) => origin.client);
+export function partialReadersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialReader> {
+  return interned(knownReaders(model), topic, () => {
+    const positions = indexed(positionsByTopic(model).get(topic) ?? [], ({ origin }) => origin.client);
     const readers = topic.flows.flatMap((flow) => {
       const { client } = flow.origin;
-      if (flow.role !== 'consumer' || groupsOfFlow(cluster, flow).some((group) => isMemberOf(cluster, client, group))) return [];
+      if (flow.role !== 'consumer' || groupsOfFlow(model, flow).some((group) => isMemberOf(model, client, group))) return [];
       const fetched = unique(positions.get(client) ?? [], ({ partition }) => partition);
-      const omitted = omittedPartitions(cluster, flow, new Set(fetched));
+      const omitted = omittedPartitions(model, flow, new Set(fetched));
       return omitted.length > 0 ? { client, fetched, omitted } : [];
     });
     const taken = new Set(readers.flatMap(({ fetched }) => fetched));
@@ -44,24 +44,24 @@ export function partialReadersOf(cluster: Cluster, topic: Topic): ReadonlyMap<Cl
 }
 
 /** The other partitions whose Fetch requests the capture would show. One at a broker has only those for the partitions that it leads. */
-function omittedPartitions(cluster: Cluster, { topic, origin, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
+function omittedPartitions(model: Model, { topic, origin, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
   const [from, to] = [secondsOf(first), secondsOf(origin.last)];
   if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
-  const fetchers = indexed(fetchersByClient(cluster).get(origin.client) ?? [], ({ latest }) => brokerAt(cluster, latest.origin.server));
+  const fetchers = indexed(fetchersByClient(model).get(origin.client) ?? [], ({ latest }) => brokerAt(model, latest.origin.server));
 
   // A capture at one broker has requests to the other brokers too, but only those of its followers.
-  const isCapturedAtClient = wouldShowAllBrokers(cluster) && !isCapturedAtServer(cluster, origin.server);
+  const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, origin.server);
 
   // Within a fetch session, messages name only the partitions that have changed (KIP-227).
   const wouldShowFetch = ({ log }: Partition, leader: Broker) => {
     const toLeader = fetchers.get(leader) ?? [];
-    if (toLeader.length === 0) return isCapturedAtClient || leader.servers.some((server) => isCapturedAtServer(cluster, server));
+    if (toLeader.length === 0) return isCapturedAtClient || leader.servers.some((server) => isCapturedAtServer(model, server));
     const hasGrown =
       (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0);
     return toLeader.every(
       ({ latest, reusesSessions }) =>
-        wouldShow(cluster, latest.origin, first, origin.last) &&
-        (!reusesSessions || hasGrown || (connectionOf(cluster, latest.origin)?.attempts ?? 0) > 0),
+        wouldShow(model, latest.origin, first, origin.last) &&
+        (!reusesSessions || hasGrown || (connectionOf(model, latest.origin)?.attempts ?? 0) > 0),
     );
   };
   return Array.from({ length: topic.partitionCount ?? 0 }, (_, index) => topic.partition(index)).filter((partition) => {

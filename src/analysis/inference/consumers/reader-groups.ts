@@ -6,13 +6,13 @@ import { groupOfMember } from '../../entities/memberships.ts';
 import { committedOffsetsOf } from '../../entities/offsets.ts';
 import { operationsOf } from '../../entities/operations.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { adminOperations } from '../requests/operations.ts';
 
 /** The first commit of each client that is not a member of the group: a consumer that calls `assign()`, or a tool that resets offsets. */
-export const commitsWithoutJoining = derived((cluster) => {
-  const resets = new Set<Origin>(adminOperations(cluster).map(({ origin }) => origin));
-  return operationsOf(cluster).flatMap((each) => (each.kind === 'offsets-set' ? { ...each, isReset: resets.has(each.origin) } : []));
+export const commitsWithoutJoining = derived((model) => {
+  const resets = new Set<Origin>(adminOperations(model).map(({ origin }) => origin));
+  return operationsOf(model).flatMap((each) => (each.kind === 'offsets-set' ? { ...each, isReset: resets.has(each.origin) } : []));
 });
 
 /**
@@ -20,11 +20,11 @@ export const commitsWithoutJoining = derived((cluster) => {
  * with one client id on one host are in different groups. A topic that the capture has only by its id may be any of those whose id it
  * doesn't show.
  */
-export function groupsOfFlow(cluster: Cluster, { role, origin, topic, group }: Flow): Group[] {
-  const named = role === 'consumer' ? groupsByReader(cluster).get(keyOf(origin.client, topic)) : undefined;
+export function groupsOfFlow(model: Model, { role, origin, topic, group }: Flow): Group[] {
+  const named = role === 'consumer' ? groupsByReader(model).get(keyOf(origin.client, topic)) : undefined;
   const known = [...new Set([...(group ? [group] : []), ...(named ?? [])])];
   const mayBeNamed = known.length === 0 && role === 'consumer' && topic.isUnnamed;
-  return mayBeNamed ? [...(groupsByReader(cluster).get(keyOf(origin.client, null)) ?? [])] : known;
+  return mayBeNamed ? [...(groupsByReader(model).get(keyOf(origin.client, null)) ?? [])] : known;
 }
 
 /** A `topic` of null stands for all topics whose id is unknown. */
@@ -32,19 +32,19 @@ function keyOf(client: Client, topic: Topic | null): string {
   return `${client.serial} ${topic?.likely.serial}`;
 }
 
-const groupsByReader = derived((cluster) => {
+const groupsByReader = derived((model) => {
   const groups = new Map<string, Set<Group>>();
   const add = (client: Client, group: Group, topics: readonly Topic[]) => {
     for (const topic of topics) interned(groups, keyOf(client, topic), () => new Set()).add(group);
     if (topics.some(({ id }) => id === null)) interned(groups, keyOf(client, null), () => new Set()).add(group);
   };
-  for (const member of cluster.groups.members()) {
-    const known = topicsOfMember(cluster, member);
+  for (const member of model.groups.members()) {
+    const known = topicsOfMember(model, member);
     if (known === undefined) continue;
-    const assigned = unique(assignedPartitions(cluster, known), ({ topic }) => topic);
-    add(member.latest.client, groupOfMember(cluster, member), subscribedTopics(cluster, known) ?? assigned);
+    const assigned = unique(assignedPartitions(model, known), ({ topic }) => topic);
+    add(member.latest.client, groupOfMember(model, member), subscribedTopics(model, known) ?? assigned);
   }
-  for (const { member, group, topic } of committedOffsetsOf(cluster)) if (member !== null) add(member.latest.client, group, [topic]);
-  for (const { origin, group, topics, isReset } of commitsWithoutJoining(cluster)) if (!isReset) add(origin.client, group, topics);
+  for (const { member, group, topic } of committedOffsetsOf(model)) if (member !== null) add(member.latest.client, group, [topic]);
+  for (const { origin, group, topics, isReset } of commitsWithoutJoining(model)) if (!isReset) add(origin.client, group, topics);
   return groups;
 });

@@ -5,7 +5,7 @@ import { isMemberOf, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MOST_LISTED } from '../../model/small-index.ts';
 
@@ -13,47 +13,46 @@ import { MOST_LISTED } from '../../model/small-index.ts';
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members.
 
-const positionsByPartition = derived((cluster) => indexed(positionsOf(cluster), ({ partition }) => partition.likely));
-const offsetsByPartition = derived((cluster) => indexed(committedOffsetsOf(cluster), ({ partition }) => partition.likely));
+const positionsByPartition = derived((model) => indexed(positionsOf(model), ({ partition }) => partition.likely));
+const offsetsByPartition = derived((model) => indexed(committedOffsetsOf(model), ({ partition }) => partition.likely));
 const positionsOfClientIn = lookup(positionsByPartition, ({ origin }) => origin.client);
 const offsetsOfGroupIn = lookup(offsetsByPartition, ({ group }) => group);
 
 /** The fetch positions in a partition of all connections with the same client id and host. */
-export function positionsOfReader(cluster: Cluster, { origin, partition }: Reading): readonly FetchPosition[] {
-  return positionsOfClientIn(cluster, partition, origin.client);
+export function positionsOfReader(model: Model, { origin, partition }: Reading): readonly FetchPosition[] {
+  return positionsOfClientIn(model, partition, origin.client);
 }
 
 /** The positions of the connections that may fetch for a group. */
-export function positionsOfGroup(cluster: Cluster, lag: CommittedOffset): FetchPosition[] {
+export function positionsOfGroup(model: Model, lag: CommittedOffset): FetchPosition[] {
   const { group, partition } = lag;
-  const all = positionsByPartition(cluster).get(partition.likely) ?? [];
-  const clients = all.length > MOST_LISTED ? (groupClients(cluster).byGroup.get(group) ?? []) : null;
+  const all = positionsByPartition(model).get(partition.likely) ?? [];
+  const clients = all.length > MOST_LISTED ? (groupClients(model).byGroup.get(group) ?? []) : null;
   const candidates =
-    clients && clients.length < all.length ? clients.flatMap(({ client }) => positionsOfClientIn(cluster, partition, client)) : all;
-  return candidates.filter(({ origin }) => mayFetchFor(cluster, origin.client, lag));
+    clients && clients.length < all.length ? clients.flatMap(({ client }) => positionsOfClientIn(model, partition, client)) : all;
+  return candidates.filter(({ origin }) => mayFetchFor(model, origin.client, lag));
 }
 
 /** The committed offsets of the groups that a connection may fetch for. There are several if applications on its host share a client id. */
-export function lagsOfReader(cluster: Cluster, { origin: { client }, partition }: Reading): CommittedOffset[] {
-  const all = offsetsByPartition(cluster).get(partition.likely) ?? [];
-  const groups = all.length > MOST_LISTED ? (groupClients(cluster).byClient.get(client) ?? []) : null;
-  const candidates =
-    groups && groups.length < all.length ? groups.flatMap(({ group }) => offsetsOfGroupIn(cluster, partition, group)) : all;
-  return candidates.filter((lag) => mayFetchFor(cluster, client, lag));
+export function lagsOfReader(model: Model, { origin: { client }, partition }: Reading): CommittedOffset[] {
+  const all = offsetsByPartition(model).get(partition.likely) ?? [];
+  const groups = all.length > MOST_LISTED ? (groupClients(model).byClient.get(client) ?? []) : null;
+  const candidates = groups && groups.length < all.length ? groups.flatMap(({ group }) => offsetsOfGroupIn(model, partition, group)) : all;
+  return candidates.filter((lag) => mayFetchFor(model, client, lag));
 }
 
-function mayFetchFor(cluster: Cluster, client: Client, { group, committer }: CommittedOffset): boolean {
-  return committer?.client === client || isMemberOf(cluster, client, group);
+function mayFetchFor(model: Model, client: Client, { group, committer }: CommittedOffset): boolean {
+  return committer?.client === client || isMemberOf(model, client, group);
 }
 
 /** Each pair of a group and a client that is its member or commits for it. */
-const groupClients = derived((cluster) => {
+const groupClients = derived((model) => {
   const pairs = new Map<string, { readonly group: Group; readonly client: Client }>();
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
   // A static member may have moved to another host.
-  for (const { group, members } of memberships(cluster).values())
+  for (const { group, members } of memberships(model).values())
     for (const { origin, latest } of members) for (const { client } of [origin, latest]) add(group, client);
-  for (const { group, committer } of committedOffsetsOf(cluster)) if (committer !== null) add(group, committer.client);
+  for (const { group, committer } of committedOffsetsOf(model)) if (committer !== null) add(group, committer.client);
   return { byGroup: indexed(pairs.values(), ({ group }) => group), byClient: indexed(pairs.values(), ({ client }) => client) };
 });
 
@@ -66,9 +65,9 @@ interface Starts {
 
 const knownStarts = derived(() => new Map<Partition, Starts>());
 
-export function startsIn(cluster: Cluster, { likely }: Partition): Starts {
-  return interned(knownStarts(cluster), likely, () => {
-    const all = positionsByPartition(cluster).get(likely) ?? [];
+export function startsIn(model: Model, { likely }: Partition): Starts {
+  return interned(knownStarts(model), likely, () => {
+    const all = positionsByPartition(model).get(likely) ?? [];
     const withoutGroup = all.filter(({ group }) => group === null);
     const startOf = ({ since }: FetchPosition) => secondsOf(since);
     return { latest: maxOf(all, startOf), latestWithoutGroup: maxOf(withoutGroup, startOf) };
@@ -76,11 +75,11 @@ export function startsIn(cluster: Cluster, { likely }: Partition): Starts {
 }
 
 /** Returns a function that finds the items of a partition that have a given key. A partition with many items is indexed on first use. */
-function lookup<Item, Key>(byPartition: (cluster: Cluster) => ReadonlyMap<Partition, readonly Item[]>, keyOf: (item: Item) => Key) {
+function lookup<Item, Key>(byPartition: (model: Model) => ReadonlyMap<Partition, readonly Item[]>, keyOf: (item: Item) => Key) {
   const indexes = derived(() => new Map<Partition, Map<Key, readonly Item[]>>());
-  return (cluster: Cluster, { likely }: Partition, key: Key): readonly Item[] => {
-    const items = byPartition(cluster).get(likely) ?? [];
+  return (model: Model, { likely }: Partition, key: Key): readonly Item[] => {
+    const items = byPartition(model).get(likely) ?? [];
     if (items.length <= MOST_LISTED) return items.filter((item) => keyOf(item) === key);
-    return interned(indexes(cluster), likely, () => indexed(items, keyOf)).get(key) ?? [];
+    return interned(indexes(model), likely, () => indexed(items, keyOf)).get(key) ?? [];
   };
 }

@@ -7,7 +7,7 @@ import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
@@ -26,10 +26,10 @@ interface GroupTopics {
  * Whether a group has members at the time `end`, and none of them subscribes to the topic of these offsets. A group without members is
  * left out, since its consumers may assign their own partitions. The offsets are those of one group and topic.
  */
-export function isUnsubscribed(cluster: Cluster, offsets: readonly CommittedOffset[], end: Instant | null): boolean {
+export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[], end: Instant | null): boolean {
   const [first] = offsets;
   if (first === undefined || first.topic.isUnnamed) return false;
-  const known = interned(topicsOfGroups(cluster), first.group, () => topicsOfAllMembers(cluster, first.group));
+  const known = interned(topicsOfGroups(model), first.group, () => topicsOfAllMembers(model, first.group));
   if (known === null || known.topics.has(first.topic) || elapsed(end, known.since) > 0) return false;
   const since = secondsOf(known.since);
   const hasMoved = ({ committed }: CommittedOffset) => committed.first?.value !== committed.value && (committed.last?.time ?? 0) > since;
@@ -37,38 +37,38 @@ export function isUnsubscribed(cluster: Cluster, offsets: readonly CommittedOffs
 }
 
 /** Whether the capture shows all present members of a group. One taken on a client's host may have only those on that host. */
-export function showsAllMembers(cluster: Cluster, group: Group): boolean {
-  if (currentDescription(cluster, group) !== undefined) return true;
-  const listed = membersListedToLeader(cluster, group);
-  const coordinator = memberships(cluster).get(group)?.latest.server;
-  return listed.length > 0 ? listed.every(({ member }) => member) : coordinator !== undefined && isCapturedAtServer(cluster, coordinator);
+export function showsAllMembers(model: Model, group: Group): boolean {
+  if (currentDescription(model, group) !== undefined) return true;
+  const listed = membersListedToLeader(model, group);
+  const coordinator = memberships(model).get(group)?.latest.server;
+  return listed.length > 0 ? listed.every(({ member }) => member) : coordinator !== undefined && isCapturedAtServer(model, coordinator);
 }
 
 const topicsOfGroups = derived(() => new Map<Group, GroupTopics | null>());
 
 /** Null unless the capture shows the subscription of each member. */
-function topicsOfAllMembers(cluster: Cluster, group: Group): GroupTopics | null {
-  const members = describedMembers(cluster, group) ?? membersListedToLeader(cluster, group);
+function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
+  const members = describedMembers(model, group) ?? membersListedToLeader(model, group);
   const [first] = members;
   if (first === undefined || members.some(({ topics, pattern }) => topics === undefined || pattern)) return null;
   const topicsOf = (member: MemberTopics) => [
-    ...(subscribedTopics(cluster, member) ?? []),
-    ...assignedPartitions(cluster, member).map(({ topic }) => topic),
+    ...(subscribedTopics(model, member) ?? []),
+    ...assignedPartitions(model, member).map(({ topic }) => topic),
   ];
   return { topics: new Set(members.flatMap(topicsOf)), since: first.origin.last };
 }
 
 /** A group that is not stable is about to change, so none of its members are returned. */
-function describedMembers(cluster: Cluster, group: Group): MemberTopics[] | undefined {
-  const description = currentDescription(cluster, group);
+function describedMembers(model: Model, group: Group): MemberTopics[] | undefined {
+  const description = currentDescription(model, group);
   if (description === undefined) return undefined;
   const { state, members, origin } = description;
   return state === 'Stable' ? members.map((member) => ({ ...member, origin })) : [];
 }
 
 /** The members of the latest generation, if the capture has the JoinGroup of its leader and that leader is still in it. */
-function membersListedToLeader(cluster: Cluster, group: Group): Participant[] {
-  const { participants = [] } = memberships(cluster).get(group) ?? {};
+function membersListedToLeader(model: Model, group: Group): Participant[] {
+  const { participants = [] } = memberships(model).get(group) ?? {};
   const latest = participants.filter(({ generation }) => generation === participants.at(-1)?.generation);
   const leader = latest.find(({ memberId, leaderId }) => memberId === leaderId);
   return leader?.join && leader.member?.end === null && leader.member.generation === leader.generation ? latest : [];

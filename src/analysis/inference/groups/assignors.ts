@@ -3,26 +3,26 @@ import type { Instant } from '../../../contract/time.ts';
 import { compareTimes, elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 
-const choices = derived((cluster) => {
-  const all = [...cluster.groups.participants.all()].filter(({ assignor }) => assignor);
+const choices = derived((model) => {
+  const all = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
   all.sort((one, other) => compareTimes(one.origin.last, other.origin.last));
-  return indexed(all, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
+  return indexed(all, ({ groupId, origin }) => groupAt(model, groupId, origin.server));
 });
 
 /** The assignor that the coordinator had last chosen for a group by a time. A null time is the end of the capture. */
-export function latestAssignor(cluster: Cluster, group: Group, until: Instant | null): string | null {
+export function latestAssignor(model: Model, group: Group, until: Instant | null): string | null {
   return (
-    choices(cluster)
+    choices(model)
       .get(group)
       ?.findLast(({ origin }) => !(elapsed(until, origin.last) > 0))?.assignor ?? null
   );
 }
 
 /** The assignor that the coordinator last chose for a group before `at` or, if there is none, the first that it chose afterwards. */
-export function assignorOf(cluster: Cluster, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
-  const all = choices(cluster).get(group) ?? [];
+export function assignorOf(model: Model, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
+  const all = choices(model).get(group) ?? [];
   const earlier = all.findLast(({ origin }) => !isAfter(origin.last, at));
   const name = (earlier ?? all[0])?.assignor;
   return name === undefined ? null : { name, isLater: earlier === undefined };

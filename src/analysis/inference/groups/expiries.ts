@@ -4,8 +4,8 @@ import { assignedPartitions } from '../../entities/assignments.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { membersOf } from '../../entities/memberships.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { wouldShow } from '../coverage.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 import { sessionTimeoutOf, shortestSessionMillis } from './timeouts.ts';
@@ -25,15 +25,15 @@ export interface Expiry {
  * The members that the coordinator removed after their session timeout, by rebalance. No message states that. Members that a rebalance
  * waited for are not included: they are in its `absent`.
  */
-export const expiriesOf = derived((cluster): ReadonlyMap<Rebalance, readonly Expiry[]> => {
-  const completed = rebalancesOf(cluster).filter(({ generation }) => generation !== null);
-  const absent = new Set(rebalancesOf(cluster).flatMap((rebalance) => rebalance.absent));
+export const expiriesOf = derived((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
+  const completed = rebalancesOf(model).filter(({ generation }) => generation !== null);
+  const absent = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
   const expiries = [...indexed(completed, ({ group }) => group)].flatMap(([group, rebalances]) => {
-    const silent = membersOf(cluster, group).filter((member) => isSilentIn(member, rebalances.at(-1)) && !absent.has(member));
-    return expiriesIn(cluster, silent, rebalances);
+    const silent = membersOf(model, group).filter((member) => isSilentIn(member, rebalances.at(-1)) && !absent.has(member));
+    return expiriesIn(model, silent, rebalances);
   });
   const byRebalance = indexed(expiries, ({ rebalance }) => rebalance);
-  return new Map(Array.from(byRebalance, ([rebalance, all]) => [rebalance, certainAmong(cluster, rebalance, all)]));
+  return new Map(Array.from(byRebalance, ([rebalance, all]) => [rebalance, certainAmong(model, rebalance, all)]));
 });
 
 function isSilentIn({ end, generation, latest }: Member, rebalance: Rebalance | undefined): boolean {
@@ -45,22 +45,22 @@ function isSilentIn({ end, generation, latest }: Member, rebalance: Rebalance | 
  * In a consumer or Streams group the broker sets the session timeout, so the proof is that another member got the partitions. Otherwise it
  * is the first rebalance after the session timeout. That includes share groups, whose members may share partitions.
  */
-function expiriesIn(cluster: Cluster, silent: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
+function expiriesIn(model: Model, silent: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
   const expiries = new Map<Member, Expiry>();
   const owners = new Map<Partition, Omit<Expiry, 'rebalance'>[]>();
   const latestFirst = rebalances.toReversed();
   for (const member of silent) {
-    const participant = member.protocol === 'share' ? undefined : cluster.groups.participants.of(member);
-    const partitions = participant ? assignedPartitions(cluster, participant) : [];
+    const participant = member.protocol === 'share' ? undefined : model.groups.participants.of(member);
+    const partitions = participant ? assignedPartitions(model, participant) : [];
     if (member.protocol !== 'classic' && partitions.length > 0) {
       for (const partition of partitions) interned(owners, partition, () => []).push({ member, partitions });
     } else if (member.assignment?.partitions !== 0) {
-      const rebalance = firstAfterTimeout(cluster, member, latestFirst);
+      const rebalance = firstAfterTimeout(model, member, latestFirst);
       if (rebalance !== undefined) expiries.set(member, { member, rebalance, partitions });
     }
   }
   for (const rebalance of owners.size > 0 ? rebalances : [])
-    for (const partition of rebalance.participants.flatMap((each) => assignedPartitions(cluster, each))) {
+    for (const partition of rebalance.participants.flatMap((each) => assignedPartitions(model, each))) {
       const waiting = owners.get(partition) ?? [];
       while (waiting[0] && isSilentIn(waiting[0].member, rebalance)) {
         const owner = waiting.shift() as Omit<Expiry, 'rebalance'>;
@@ -70,10 +70,10 @@ function expiriesIn(cluster: Cluster, silent: readonly Member[], rebalances: rea
   return [...expiries.values()];
 }
 
-function firstAfterTimeout(cluster: Cluster, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
+function firstAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
   const firstAfter = (millis: number) =>
     lastWhere(latestFirst, ({ first }) => elapsed(member.latest.last, first) >= millis - TOLERANCE_MILLIS);
-  const stated = sessionTimeoutOf(cluster, member);
+  const stated = sessionTimeoutOf(model, member);
   // If the timeout is unknown, an earlier rebalance counts too, unless a member that joined or left explains it.
   const earliest = stated === null && member.protocol !== 'classic' ? firstAfter(shortestSessionMillis(member)) : undefined;
   const isUnexplained = earliest?.left.length === 0 && !earliest.participants.some(({ isNew }) => isNew);
@@ -83,12 +83,12 @@ function firstAfterTimeout(cluster: Cluster, member: Member, latestFirst: readon
   return isNext && isSilentIn(member, rebalance) ? rebalance : undefined;
 }
 
-function certainAmong(cluster: Cluster, { participants, server, first }: Rebalance, expiries: readonly Expiry[]): Expiry[] {
+function certainAmong(model: Model, { participants, server, first }: Rebalance, expiries: readonly Expiry[]): Expiry[] {
   // Without a member that was there before, the group may have been empty for any time.
   if (!participants.some(({ isNew }) => isNew === false)) return [];
   const listed = new Set(participants.map(({ memberId }) => memberId));
   return expiries.filter(({ member: { id, latest, hasLostCoordinator } }) => {
-    const hasSameCoordinator = !hasLostCoordinator && brokerAt(cluster, latest.server) === brokerAt(cluster, server);
-    return hasSameCoordinator && !listed.has(id) && wouldShow(cluster, latest, latest.last, first);
+    const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, latest.server) === brokerAt(model, server);
+    return hasSameCoordinator && !listed.has(id) && wouldShow(model, latest, latest.last, first);
   });
 }

@@ -6,8 +6,8 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Membership } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { AUTO_COMMIT_MILLIS } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
@@ -48,23 +48,23 @@ export interface Wait {
   readonly millis: number;
 }
 
-export function pollTimeoutsOf(cluster: Cluster, { group, members }: Membership): PollTimeout[] {
-  const offsets = offsetsByGroup(cluster).get(group) ?? [];
-  const candidates = members.flatMap((member) => pollTimeoutOf(cluster, member, offsets) ?? []);
+export function pollTimeoutsOf(model: Model, { group, members }: Membership): PollTimeout[] {
+  const offsets = offsetsByGroup(model).get(group) ?? [];
+  const candidates = members.flatMap((member) => pollTimeoutOf(model, member, offsets) ?? []);
   // The log end offset is out of date while a consumer doesn't fetch, so it is enough that records were waiting at the first or last leave.
-  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(cluster, offsets, each))) return candidates;
+  if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(model, offsets, each))) return candidates;
   const certain = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain ? origin.client : [])));
   return candidates.filter(({ origin }) => certain.has(origin.client));
 }
 
-function pollTimeoutOf(cluster: Cluster, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
+function pollTimeoutOf(model: Model, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
   const { end } = member;
   if (end?.how !== 'left' || member.protocol === 'share') return null;
   const { origin, reason } = end;
-  if (reason === null ? !keptRunning(cluster, member, origin) : !/poll/i.test(reason)) return null;
+  if (reason === null ? !keptRunning(model, member, origin) : !/poll/i.test(reason)) return null;
 
   const waits = waitsUntil(member, origin.first);
-  const intervalMillis = pollIntervalOf(cluster, member, waits, reason !== null);
+  const intervalMillis = pollIntervalOf(model, member, waits, reason !== null);
   const exact = intervalMillis === null ? undefined : waits.find((wait) => lastsFor(wait, intervalMillis));
   const long = waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS);
   const commit = waitSinceCommit(member, origin.first);
@@ -78,7 +78,7 @@ function pollTimeoutOf(cluster: Cluster, member: Member, offsets: readonly Commi
   // An automatic commit may come up to one auto.commit.interval.ms after the last poll. A later commit shows that it polled again.
   const hasProgressed =
     commit !== null && commit.millis <= Math.max(2 * TOLERANCE_MILLIS, (intervalMillis ?? 0) - AUTO_COMMIT_MILLIS - TOLERANCE_MILLIS);
-  if (hasProgressed || (long === undefined && member.isNew) || successorOf(cluster, member) === undefined) return null;
+  if (hasProgressed || (long === undefined && member.isNew) || successorOf(model, member) === undefined) return null;
   // Without any record or commit, only the length of the membership suggests a timeout.
   const hasWorked = offsets.length > 0 || member.fetchedAt !== null;
   return hasWorked || long === undefined || long.millis <= 2 * (intervalMillis ?? 0) ? timeout : null;
@@ -88,10 +88,10 @@ function pollTimeoutOf(cluster: Cluster, member: Member, offsets: readonly Commi
  * The poll interval of a member whose heartbeats stopped about that long after it got records or partitions; otherwise null. A static
  * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
  */
-export function pollIntervalCausingRemoval(cluster: Cluster, { member, first: lastRequest, timeout }: Removal): number | null {
+export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequest, timeout }: Removal): number | null {
   if (member.instanceId === null && member.protocol !== 'consumer') return null;
   const waits = waitsUntil(member, lastRequest);
-  const intervalMillis = pollIntervalOf(cluster, member, waits, false);
+  const intervalMillis = pollIntervalOf(model, member, waits, false);
   if (intervalMillis === null) return null;
   const heartbeatMillis = member.heartbeatIntervalMillis ?? (timeout?.millis ?? 0) / HEARTBEATS_PER_SESSION;
   const isAtInterval = ({ millis }: Wait) =>
@@ -99,9 +99,9 @@ export function pollIntervalCausingRemoval(cluster: Cluster, { member, first: la
   return waits.some(isAtInterval) ? intervalMillis : null;
 }
 
-function keptRunning(cluster: Cluster, member: Member, leave: Origin): boolean {
-  if (successorOf(cluster, member) !== undefined) return true;
-  return wouldShowClosing(cluster) && elapsed(leave.first, connectionOf(cluster, leave)?.ended ?? cluster.capture.end) >= SHUTDOWN_MILLIS;
+function keptRunning(model: Model, member: Member, leave: Origin): boolean {
+  if (successorOf(model, member) !== undefined) return true;
+  return wouldShowClosing(model) && elapsed(leave.first, connectionOf(model, leave)?.ended ?? model.capture.end) >= SHUTDOWN_MILLIS;
 }
 
 function waitsUntil({ fetchedAt: fetched, assignment, origin, isNew }: Member, end: PacketPosition): Wait[] {
@@ -125,18 +125,18 @@ function lastsFor({ millis }: Wait, intervalMillis: number): boolean {
 }
 
 /** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
-export function sendsPollInterval({ profiles }: Cluster, client: Client): boolean | null {
+export function sendsPollInterval({ profiles }: Model, client: Client): boolean | null {
   const software = profiles.of(client)?.software ?? [];
   const identity = { clientId: client.id, software: software.length > 0 ? software : null };
   return libraryOf(identity) && keyInLibrary(identity, POLL_KEY) === POLL_KEY;
 }
 
 /** The rebalance timeout of a join, if the client library sends its poll interval in that field. */
-function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[], hasReason: boolean): number | null {
-  const source = timeoutSourceOf(cluster, member);
+function pollIntervalOf(model: Model, member: Member, waits: readonly Wait[], hasReason: boolean): number | null {
+  const source = timeoutSourceOf(model, member);
   if (source === undefined) return null;
   const { pollIntervalMillis, sessionTimeoutMillis, latest } = source;
-  const isPollInterval = sendsPollInterval(cluster, latest.client);
+  const isPollInterval = sendsPollInterval(model, latest.client);
   if (isPollInterval !== null) return isPollInterval ? pollIntervalMillis : null;
   // aiokafka sends its session timeout there by default, and version 0 of JoinGroup has no such field.
   const isOwnValue = pollIntervalMillis !== sessionTimeoutMillis || hasReason || waits.some((wait) => lastsFor(wait, pollIntervalMillis));
@@ -147,9 +147,9 @@ function pollIntervalOf(cluster: Cluster, member: Member, waits: readonly Wait[]
  * Whether the group had committed all records when a member left. If the consumer was back soon, the records that it then found count too:
  * most of them were written while it sent no Fetch.
  */
-function isIdle(cluster: Cluster, offsets: readonly CommittedOffset[], { member, origin, wait }: PollTimeout): boolean {
+function isIdle(model: Model, offsets: readonly CommittedOffset[], { member, origin, wait }: PollTimeout): boolean {
   const known = offsets.filter((lag) => knownSince(lag) !== null);
-  const back = successorOf(cluster, member)?.origin.last ?? null;
+  const back = successorOf(model, member)?.origin.last ?? null;
   const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(origin.first, back) < wait.millis / 2;
   const times = [secondsOf(origin.first), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];
   return known.length > 0 && times.every((time) => maxOf(known, (lag) => lagAt(lag, time)) <= MAX_UNSEEN_MARKERS);

@@ -9,8 +9,8 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { type Participant, PENDING } from '../../model/participants.ts';
 import { wouldShow, wouldShowResponse } from '../coverage.ts';
 
@@ -53,13 +53,13 @@ export interface Rebalance {
 }
 
 /** All rebalances, sorted by time. */
-export const rebalancesOf = derived((cluster): Rebalance[] => {
+export const rebalancesOf = derived((model): Rebalance[] => {
   const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
-  for (const { group, members, participants } of memberships(cluster).values()) {
+  for (const { group, members, participants } of memberships(model).values()) {
     if (participants.length === 0) continue;
     const byLastGeneration = indexed(members, ({ generation }) => generation);
-    for (const same of generationsOf(cluster, participants)) {
-      const rebalance = buildRebalance(cluster, group, same, byLastGeneration);
+    for (const same of generationsOf(model, participants)) {
+      const rebalance = buildRebalance(model, group, same, byLastGeneration);
       const before = all.at(-1);
       // Keep generations in order: a JoinGroup may be sent before those of the previous generation, but be handled after them.
       const follows = before?.rebalance.group === group && (before.rebalance.generation ?? Infinity) < (rebalance.generation ?? Infinity);
@@ -72,12 +72,12 @@ export const rebalancesOf = derived((cluster): Rebalance[] => {
 type Generation = NonEmpty<Participant>;
 
 /** Groups participants by coordinator, generation and leader. A deleted group restarts its generation numbers, under another leader. */
-function generationsOf(cluster: Cluster, participants: readonly Participant[]): Generation[] {
+function generationsOf(model: Model, participants: readonly Participant[]): Generation[] {
   // A member that went on after a JoinGroup without a response no longer waits for that.
   const current = participants.filter(
     ({ generation, member, join }) => generation !== PENDING || !(member && join && isAfter(member.steadySince, join.first)),
   );
-  return [...indexed(current, ({ origin }) => brokerAt(cluster, origin.server)).values()]
+  return [...indexed(current, ({ origin }) => brokerAt(model, origin.server)).values()]
     .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
     .flatMap((same) => {
       const leaderId = same.find((each) => each.leaderId)?.leaderId;
@@ -86,7 +86,7 @@ function generationsOf(cluster: Cluster, participants: readonly Participant[]): 
 }
 
 function buildRebalance(
-  cluster: Cluster,
+  model: Model,
   group: Group,
   participants: Generation,
   byLastGeneration: ReadonlyMap<number, readonly Member[]>,
@@ -97,7 +97,7 @@ function buildRebalance(
   // A member that is not the leader may repeat its JoinGroup after the rebalance.
   const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
   const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
-  const joinedAt = isPending ? (cluster.capture.end ?? last) : isClassic ? origin.last : last;
+  const joinedAt = isPending ? (model.capture.end ?? last) : isClassic ? origin.last : last;
   const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
 
   const isLate = ({ join, isNew, revocationMillis = 0 }: Participant) => {
@@ -115,45 +115,45 @@ function buildRebalance(
   const isAbsent = ({ id, end, latest, sessionTimeoutMillis }: Member) => {
     const heldMillis = elapsed(end?.origin.first ?? latest.last, joinedAt);
     const wasMember = heldMillis < SIMULTANEOUS_MILLIS + (end === null ? sessionTimeoutMillis : 0);
-    return wasMember && !joined.has(id) && wouldShow(cluster, latest, first, joinedAt);
+    return wasMember && !joined.has(id) && wouldShow(model, latest, first, joinedAt);
   };
   const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= SIMULTANEOUS_MILLIS;
   const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
   const earlier = previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
-  const retained = hasWaited ? retainedMembers(cluster, participants, first, joinedAt) : [];
+  const retained = hasWaited ? retainedMembers(model, participants, first, joinedAt) : [];
   const absent = hasWaited ? [...retained, ...earlier.filter(isAbsent)] : [];
   const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.origin.first, joinedAt) >= 0);
 
-  const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(cluster, each) ? (each.member ?? []) : []));
-  const syncedAt = leader ? syncWaitEnd(cluster, leader) : null;
+  const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(model, each) ? (each.member ?? []) : []));
+  const syncedAt = leader ? syncWaitEnd(model, leader) : null;
   const times = { first, joinedAt, syncedAt, last: isPending ? joinedAt : syncedAt && elapsed(last, syncedAt) > 0 ? syncedAt : last };
   const members = { participants, leader, late, absent, retained, left, unsynced };
   return { group, server: origin.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
 }
 
-function syncWaitEnd(cluster: Cluster, { sync, member }: Participant): Instant | null {
+function syncWaitEnd(model: Model, { sync, member }: Participant): Instant | null {
   if (sync === undefined || member === undefined || sync.responseState === 'not-captured') return null;
   if (!wasLeftWaiting(sync.responseState)) return sync.last;
-  const end = connectionOf(cluster, sync)?.ended ?? cluster.capture.end;
+  const end = connectionOf(model, sync)?.ended ?? model.capture.end;
   // A leader that went on without closing the connection got a response, which the capture missed.
   const wentOn = isAfter(member.latest.first, sync.first) && elapsed(member.latest.first, end) > 0;
-  return wentOn || !wouldShowResponse(cluster, sync, end) ? null : end;
+  return wentOn || !wouldShowResponse(model, sync, end) ? null : end;
 }
 
 /**
  * The static members that did not rejoin. At the rebalance timeout the coordinator removes only dynamic members. A static one stays in the
  * leader's list, and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
  */
-function retainedMembers(cluster: Cluster, participants: Generation, from: Instant, to: Instant): Member[] {
+function retainedMembers(model: Model, participants: Generation, from: Instant, to: Instant): Member[] {
   return participants.flatMap(({ groupId, generation, memberId, origin, join, sync }) => {
-    const member = join || sync ? undefined : cluster.groups.member(groupId, memberId, origin.server);
-    return member?.instanceId && member.generation < generation && wouldShow(cluster, member.latest, from, to) ? member : [];
+    const member = join || sync ? undefined : model.groups.member(groupId, memberId, origin.server);
+    return member?.instanceId && member.generation < generation && wouldShow(model, member.latest, from, to) ? member : [];
   });
 }
 
-function neverSynced(cluster: Cluster, { join, sync, member }: Participant): boolean {
+function neverSynced(model: Model, { join, sync, member }: Participant): boolean {
   if (join === undefined || sync !== undefined) return false;
   // If the member moved to another connection, the capture may have missed its SyncGroup.
   const hasMoved = member?.latest.endpoint !== join.endpoint;
-  return !hasMoved && elapsed(join.last, cluster.capture.end) >= SYNC_MILLIS && wouldShow(cluster, join, join.last, null);
+  return !hasMoved && elapsed(join.last, model.capture.end) >= SYNC_MILLIS && wouldShow(model, join, join.last, null);
 }

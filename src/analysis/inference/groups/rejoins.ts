@@ -3,8 +3,8 @@ import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../orig
 import type { Origin } from '../../../origin/origin.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { wouldShow } from '../coverage.ts';
@@ -39,9 +39,9 @@ export interface Loop {
 }
 
 /** The rejoin loops of each group that rebalanced more than once, the longest loop first. */
-export const rejoinLoops = derived((cluster) => {
-  const unstable = [...memberships(cluster).values()].filter(({ rebalances }) => (rebalances?.count ?? 0) > 1);
-  return new Map(unstable.map((membership) => [membership, loopsOf(cluster, membership)]));
+export const rejoinLoops = derived((model) => {
+  const unstable = [...memberships(model).values()].filter(({ rebalances }) => (rebalances?.count ?? 0) > 1);
+  return new Map(unstable.map((membership) => [membership, loopsOf(model, membership)]));
 });
 
 export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => boolean): boolean {
@@ -54,14 +54,14 @@ function isBetweenRuns({ before, after, isSameProcess }: Rejoin, commitsAllRecor
   return !isSameProcess && away > RESPAWN_MILLIS && (commitsAllRecords ?? (before.end?.how === 'left' && away > present));
 }
 
-function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
+function loopsOf(model: Model, { group, members }: Membership): Loop[] {
   const runs = grouped(members, ({ origin }) => origin.client.host)
-    .flatMap((ofHost) => runsOf(cluster, ofHost))
+    .flatMap((ofHost) => runsOf(model, ofHost))
     .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
   if (runs.length === 0) return [];
   const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
-  const lags = (offsetsByGroup(cluster).get(group) ?? []).filter((lag) => knownSince(lag) !== null);
+  const lags = (offsetsByGroup(model).get(group) ?? []).filter((lag) => knownSince(lag) !== null);
   // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
   const hasStayingMember = stayingMemberTest(members);
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
@@ -116,9 +116,9 @@ export function endOf({ end, latest }: Member): Origin {
  * Chains the memberships of one host into runs of rejoins. Each join continues the membership that ended last, preferably one with the same
  * client id, so that a rolling restart gives runs of length one.
  */
-function runsOf(cluster: Cluster, members: readonly Member[]): Rejoin[][] {
+function runsOf(model: Model, members: readonly Member[]): Rejoin[][] {
   const isSeenGone = (member: Member) =>
-    member.end !== null || (isGone(cluster, member) && wouldShow(cluster, member.latest, member.latest.last, null));
+    member.end !== null || (isGone(model, member) && wouldShow(model, member.latest, member.latest.last, null));
   const admitted = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
   const events = [
     ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.origin.first })),

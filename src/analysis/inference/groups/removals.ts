@@ -2,8 +2,8 @@ import { elapsed, type Span } from '../../../origin/instants.ts';
 import type { Origin } from '../../../origin/origin.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { wouldShow } from '../coverage.ts';
 import { sessionTimeoutOf, shortestSessionMillis, successorOf, type Timeout } from './timeouts.ts';
 
@@ -21,31 +21,31 @@ export interface Removal extends Span {
 }
 
 /** Null if the member was not removed, or the capture doesn't show such a silence. expiries.ts has the members that never came back. */
-export function removalOf(cluster: Cluster, member: Member): Removal | null {
-  const silence = silenceOf(cluster, member);
+export function removalOf(model: Model, member: Member): Removal | null {
+  const silence = silenceOf(model, member);
   if (silence === null) return null;
   const { origin, first, last } = silence;
   const millis = elapsed(first, last);
-  const timeout = sessionTimeoutOf(cluster, member);
+  const timeout = sessionTimeoutOf(model, member);
   const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(member));
-  return isExpired && wouldShow(cluster, origin, first, last) ? { member, ...silence, millis, timeout } : null;
+  return isExpired && wouldShow(model, origin, first, last) ? { member, ...silence, millis, timeout } : null;
 }
 
-function silenceOf(cluster: Cluster, member: Member): (Span & Pick<Removal, 'origin'>) | null {
+function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'origin'>) | null {
   const { end, silence, latest, generation, hasLostCoordinator } = member;
   if (end !== null) return end.how === 'removed' && silence !== null ? { ...silence, origin: end.origin } : null;
   // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
-  const origin = generation > 0 && !hasLostCoordinator ? successorOf(cluster, member)?.origin : undefined;
+  const origin = generation > 0 && !hasLostCoordinator ? successorOf(model, member)?.origin : undefined;
   return origin ? { first: latest.last, last: origin.first, origin } : null;
 }
 
 /** The first packet of each request that was refused because of a removal, or that ended its silence. */
-const refusedRequests = derived((cluster) => {
-  const removals = Array.from(cluster.groups.members(), (member) => removalOf(cluster, member) ?? []).flat();
+const refusedRequests = derived((model) => {
+  const removals = Array.from(model.groups.members(), (member) => removalOf(model, member) ?? []).flat();
   return new Set(removals.flatMap(({ origin, last }) => [origin.first, last]));
 });
 
 /** Whether an error told a member that it had been removed after its session timeout. */
-export function isAfterSessionTimeout(cluster: Cluster, { group, origin, latest }: Failure): boolean {
-  return group !== null && (refusedRequests(cluster).has(origin.first) || refusedRequests(cluster).has(latest.first));
+export function isAfterSessionTimeout(model: Model, { group, origin, latest }: Failure): boolean {
+  return group !== null && (refusedRequests(model).has(origin.first) || refusedRequests(model).has(latest.first));
 }

@@ -4,9 +4,9 @@ import type { Client } from '../../../origin/origin.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Subtopology } from '../../model/groups.ts';
 import type { Member, Status } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 
 /** A new application gets some statuses until its internal topics exist, which takes one or two heartbeats of 5 s. */
 const STARTUP_MILLIS = 12_000;
@@ -32,7 +32,7 @@ const internalTopicsByClient = derived(({ groups }) => {
  * Whether a member of a Streams group asked for a repartition or changelog topic that doesn't exist. The coordinator creates these once the
  * source topics exist, and reports in a status if it can't (KIP-1071).
  */
-export function isForAwaitedInternalTopic(cluster: Cluster, { code, origin, topic }: Failure): boolean {
+export function isForAwaitedInternalTopic(model: Model, { code, origin, topic }: Failure): boolean {
   if (code !== UNKNOWN_TOPIC || origin.apiKey !== METADATA || topic === null) return false;
-  return [...(internalTopicsByClient(cluster).get(origin.client) ?? [])].some((topics) => topics.has(topic.name));
+  return [...(internalTopicsByClient(model).get(origin.client) ?? [])].some((topics) => topics.has(topic.name));
 }

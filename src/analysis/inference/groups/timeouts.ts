@@ -1,8 +1,8 @@
 import { indexed, lastWhere } from '../../../base/collections.ts';
 import { isAfter } from '../../../origin/instants.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { endOf } from './rejoins.ts';
 
 // The timeouts of a member. Only a join states them, so for a member that joined before the capture they come from a later join.
@@ -18,8 +18,8 @@ export interface Timeout {
   readonly isOwn: boolean;
 }
 
-const statingMembers = derived((cluster) => {
-  const all = Array.from(memberships(cluster).values(), ({ group, members }) => {
+const statingMembers = derived((model) => {
+  const all = Array.from(memberships(model).values(), ({ group, members }) => {
     const stating = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
     return [group, { first: stating[0], byClient: indexed(stating, ({ origin }) => origin.client) }] as const;
   });
@@ -27,15 +27,15 @@ const statingMembers = derived((cluster) => {
 });
 
 /** The member whose join states the timeouts of this one: itself, another membership of its client, or else any member of its group. */
-export function timeoutSourceOf(cluster: Cluster, member: Member): Member | undefined {
+export function timeoutSourceOf(model: Model, member: Member): Member | undefined {
   if (member.hasStatedTimeouts) return member;
-  const stating = statingMembers(cluster).get(groupOfMember(cluster, member));
-  return successorOf(cluster, member) ?? stating?.byClient.get(member.latest.client)?.[0] ?? stating?.first;
+  const stating = statingMembers(model).get(groupOfMember(model, member));
+  return successorOf(model, member) ?? stating?.byClient.get(member.latest.client)?.[0] ?? stating?.first;
 }
 
 /** Null if the capture doesn't show it. Only classic members state it; for the others the broker sets it (KIP-848). */
-export function sessionTimeoutOf(cluster: Cluster, member: Member): Timeout | null {
-  const source = timeoutSourceOf(cluster, member);
+export function sessionTimeoutOf(model: Model, member: Member): Timeout | null {
+  const source = timeoutSourceOf(model, member);
   if (source?.protocol !== 'classic' || (member.protocol ?? 'classic') !== 'classic') return null;
   return { millis: source.sessionTimeoutMillis, isOwn: source.latest.client === member.latest.client };
 }
@@ -45,15 +45,15 @@ export function shortestSessionMillis({ heartbeatIntervalMillis }: Member): numb
   return Math.max(MIN_SESSION_MILLIS, 2 * (heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS));
 }
 
-const joinsByConnection = derived((cluster) => {
-  const joined = [...cluster.groups.members()].filter(({ isNew }) => isNew);
+const joinsByConnection = derived((model) => {
+  const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
   return indexed(joined.reverse(), connectionKey);
 });
 
 /** The next membership on the same connection, which shows that the process kept running. */
-export function successorOf(cluster: Cluster, member: Member): Member | undefined {
+export function successorOf(model: Model, member: Member): Member | undefined {
   const origin = endOf(member);
-  const latestFirst = joinsByConnection(cluster).get(connectionKey({ groupId: member.groupId, origin })) ?? [];
+  const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, origin })) ?? [];
   return lastWhere(latestFirst, (each) => isAfter(each.origin.first, origin.first));
 }
 

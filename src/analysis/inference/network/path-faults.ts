@@ -7,7 +7,7 @@ import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../origin/ti
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
 import { peerHost, type Resolved, resolved, type Stall } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { type Cause, judgeEpisode, judgeStalls, type StallCase, type Verdict, verdictOf } from './causes.ts';
 import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
 
@@ -61,23 +61,23 @@ export interface PathFault extends Verdict {
 type Timed = Pick<PathFault, 'first' | 'millis'>;
 
 /** All faults, sorted by time. */
-export const pathFaults = derived((cluster): PathFault[] => {
-  const ofPaths = [...paths(cluster).values()].flatMap((path) => [...faultsOn(cluster, path)]);
+export const pathFaults = derived((model): PathFault[] => {
+  const ofPaths = [...paths(model).values()].flatMap((path) => [...faultsOn(model, path)]);
   const ofServers = merged(ofPaths, (fault) => fault.paths[0].server);
   return inOrder(merged(ofServers, (fault) => fault.paths.map(({ host }) => host).sort()));
 });
 
-export function faultsOf(cluster: Cluster, ...kinds: PathFault['kind'][]): PathFault[] {
-  return pathFaults(cluster).filter(({ kind }) => kinds.includes(kind));
+export function faultsOf(model: Model, ...kinds: PathFault['kind'][]): PathFault[] {
+  return pathFaults(model).filter(({ kind }) => kinds.includes(kind));
 }
 
-function* faultsOn(cluster: Cluster, path: Path): Generator<PathFault> {
+function* faultsOn(model: Model, path: Path): Generator<PathFault> {
   const episodes = path.episodes
     .map((episode) => ({ ...episode, verdict: judgeEpisode(episode, path) }))
     .filter(({ verdict }) => verdict.causes.length > 0);
   for (const run of groupSimultaneous(path.stalls.filter(({ kind }) => kind === 'unacknowledged'))) {
     const loss = episodes.find((episode) => run.every((stall) => isExplainedByLoss(stall, episode)));
-    const verdict = judgeStalls(stallCaseOf(cluster, run, path, loss !== undefined));
+    const verdict = judgeStalls(stallCaseOf(model, run, path, loss !== undefined));
     if (loss !== undefined && verdict.causes.includes('loss')) loss.longestMillis = Math.max(loss.longestMillis, longestOf(run).millis);
     else if (verdict.causes.includes('mtu') || !run.every(isUnconfirmed)) yield faultOf(kindOf(verdict.causes), path, run, verdict);
   }
@@ -87,7 +87,7 @@ function* faultsOn(cluster: Cluster, path: Path): Generator<PathFault> {
   }
   for (const episode of episodes) {
     const { kind, first, last, verdict } = episode;
-    const examples = episode.examples.map((example) => resolved(cluster, { ...example, server: path.server.address }));
+    const examples = episode.examples.map((example) => resolved(model, { ...example, server: path.server.address }));
     yield { kind, ...verdict, paths: [path], stalls: [], episodes: [{ ...episode, examples }], first, millis: elapsed(first, last) };
   }
 }
@@ -131,7 +131,7 @@ function groupSimultaneous(stalls: readonly Stall[]): NonEmpty<Stall>[] {
   return runsOf(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<Stall>);
 }
 
-function stallCaseOf(cluster: Cluster, run: NonEmpty<Stall>, path: Path, isLikelyByLoss: boolean): StallCase {
+function stallCaseOf(model: Model, run: NonEmpty<Stall>, path: Path, isLikelyByLoss: boolean): StallCase {
   const span = extent(run.map(presumedSpan) as NonEmpty<Timed>);
   const { evidence, sender } = longestOf(run);
   const overlaps = (others: readonly Timed[] = []) => {
@@ -146,13 +146,13 @@ function stallCaseOf(cluster: Cluster, run: NonEmpty<Stall>, path: Path, isLikel
     wasIdleLong: run[0].idleMillis >= IDLE_MILLIS,
     isPathWorking: hasDataWithin(sender === 'client' ? path.toClient : path.toServer, span.first, span.millis + RECOVERY_MILLIS),
     didActiveFail:
-      overlaps(activeFailures(cluster).byHost.get(path.host)) || overlaps(activeFailures(cluster).byServer.get(path.server.address)),
+      overlaps(activeFailures(model).byHost.get(path.host)) || overlaps(activeFailures(model).byServer.get(path.server.address)),
   };
 }
 
 /** The periods, sorted by time, in which active (not idle) connections stalled on a path that delivered nothing. */
-const activeFailures = derived((cluster) => {
-  const active = stalls(cluster).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
+const activeFailures = derived((model) => {
+  const active = stalls(model).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
   const spansBy = (keyOf: (stall: Stall) => string) =>
     new Map([...indexed(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumedSpan), 0).map(extent)]));
   return { byHost: spansBy(peerHost), byServer: spansBy(({ server }) => server.address) };
@@ -209,11 +209,11 @@ function extent(run: NonEmpty<Timed>): Timed {
  * The faults that delay responses, by connection and by path, sorted by time. A zero window of the server is left out: that is the broker's
  * fault.
  */
-const delayingFaults = derived((cluster) => {
-  const all = faultsOf(cluster, ...unacknowledgedKinds, 'client-window').flatMap((fault) =>
+const delayingFaults = derived((model) => {
+  const all = faultsOf(model, ...unacknowledgedKinds, 'client-window').flatMap((fault) =>
     fault.stalls.map((stall) => ({ ...stall, millis: stall.presumedMillis, fault })),
   );
-  const losses = faultsOf(cluster, 'loss').flatMap((fault) => {
+  const losses = faultsOf(model, 'loss').flatMap((fault) => {
     const longest = maxOf(fault.episodes, ({ longestMillis }) => longestMillis);
     return fault.paths.map(({ host, server }) => ({ client: host, server, longest, fault }));
   });
@@ -230,12 +230,12 @@ const delayingFaults = derived((cluster) => {
 
 /** The network fault that explains at least half of a wait that lasted `millis` and ended at `until`; null if the broker is responsible. */
 export function faultBehind(
-  cluster: Cluster,
+  model: Model,
   { endpoint, server }: Pick<Origin, 'endpoint' | 'server'>,
   until: PacketTime | null,
   millis: number,
 ): PathFault | null {
-  const { byConnection, byPath, losses } = delayingFaults(cluster);
+  const { byConnection, byPath, losses } = delayingFaults(model);
   const key = pathKey({ client: endpoint, server });
   const beganInTime = ({ first }: Timed) => elapsed(first, until) >= millis / 2;
   const covers = (span: Timed) => Math.min(span.millis, span.millis - elapsed(span.first, until) + millis) >= millis / 2;

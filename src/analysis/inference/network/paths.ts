@@ -5,7 +5,7 @@ import type { AtServer, Server } from '../../../origin/server.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection-facts.ts';
 import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved, type Stall } from '../../entities/connections.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';
 import { type Counter, secondsOf } from '../../model/series.ts';
 
@@ -35,21 +35,21 @@ export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): s
 }
 
 /** The stalls of connections that may carry Kafka, sorted by time. */
-export const stalls = derived((cluster): Stall[] => {
-  const all = cluster.connections.watched.stalls().flatMap((stall) => {
-    if (!isReversed(cluster, stall)) return stall;
+export const stalls = derived((model): Stall[] => {
+  const all = model.connections.watched.stalls().flatMap((stall) => {
+    if (!isReversed(model, stall)) return stall;
     return stall.kind === 'unanswered' ? [] : { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
   });
-  return inOrder(all.map((stall) => resolved(cluster, stall)).filter(({ server }) => carriesKafka(cluster, server)));
+  return inOrder(all.map((stall) => resolved(model, stall)).filter(({ server }) => carriesKafka(model, server)));
 });
 
 /** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
-export const paths = derived((cluster): Map<string, Path> => {
-  const all = pathFacts(cluster)
-    .map((facts) => (isReversed(cluster, facts) ? reversed(facts) : facts))
-    .map((facts) => resolved(cluster, facts))
-    .filter(({ server }) => carriesKafka(cluster, server));
-  const stallsByPath = indexed(stalls(cluster), pathKey);
+export const paths = derived((model): Map<string, Path> => {
+  const all = pathFacts(model)
+    .map((facts) => (isReversed(model, facts) ? reversed(facts) : facts))
+    .map((facts) => resolved(model, facts))
+    .filter(({ server }) => carriesKafka(model, server));
+  const stallsByPath = indexed(stalls(model), pathKey);
   const pathOf = (key: string, parts: NonEmpty<AtServer<PathFacts>>): Path => {
     const [host, server] = [peerHost(parts[0]), parts[0].server];
     const toServer = sum(parts.map((part) => part.toServer));
@@ -57,7 +57,7 @@ export const paths = derived((cluster): Map<string, Path> => {
     return {
       host,
       server,
-      clients: cluster.network.useOf(host, server)?.clients ?? [],
+      clients: model.network.useOf(host, server)?.clients ?? [],
       connections: sumOf(parts, ({ connections }) => connections),
       resets: sumOf(parts, ({ resets }) => resets),
       taps: maxOf(parts, ({ taps }) => taps),
@@ -71,14 +71,14 @@ export const paths = derived((cluster): Map<string, Path> => {
   return new Map([...indexed(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
 });
 
-const pathsByServer = derived((cluster) => indexed(paths(cluster).values(), ({ server }) => server));
+const pathsByServer = derived((model) => indexed(paths(model).values(), ({ server }) => server));
 
-export function pathsTo(cluster: Cluster, server: Server): readonly Path[] {
-  return pathsByServer(cluster).get(server) ?? [];
+export function pathsTo(model: Model, server: Server): readonly Path[] {
+  return pathsByServer(model).get(server) ?? [];
 }
 
 /** The clients of these connections, as far as their requests could be decoded. */
-export function clientsOf({ network }: Cluster, connections: readonly Pick<Stall, 'stream'>[]): Client[] {
+export function clientsOf({ network }: Model, connections: readonly Pick<Stall, 'stream'>[]): Client[] {
   return [...new Set(connections.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
 }
 

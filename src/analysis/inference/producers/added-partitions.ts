@@ -3,29 +3,29 @@ import { isAfter } from '../../../origin/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
 import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 
-const writtenByTopic = derived((cluster) => {
-  const written = [...logsOf(cluster).values()].flatMap(({ partition, recordsProduced }) => (recordsProduced ? partition : []));
+const writtenByTopic = derived((model) => {
+  const written = [...logsOf(model).values()].flatMap(({ partition, recordsProduced }) => (recordsProduced ? partition : []));
   return indexed(written, ({ topic }) => topic);
 });
 
 /** The partitions from index `first` up to, but not including, `end` to which a producer has written. */
-export function writtenPartitions(cluster: Cluster, topic: Topic, first: number, end: number): Partition[] {
-  return (writtenByTopic(cluster).get(topic) ?? []).filter(({ index }) => index >= first && index < end);
+export function writtenPartitions(model: Model, topic: Topic, first: number, end: number): Partition[] {
+  return (writtenByTopic(model).get(topic) ?? []).filter(({ index }) => index >= first && index < end);
 }
 
 /** The partitions that an operation added, and to which a producer has written. */
-export function addedPartitionsInUse(cluster: Cluster, operation: Operation): Partition[] {
+export function addedPartitionsInUse(model: Model, operation: Operation): Partition[] {
   if (operation.kind !== 'partitions-added') return [];
   const { topic, count, origin } = operation;
   const wasListed = (partition: Partition) => {
-    const since = historiesOf(cluster, partition).at(-1)?.states[0]?.since;
+    const since = historiesOf(model, partition).at(-1)?.states[0]?.since;
     return since !== undefined && isAfter(origin.first, since);
   };
   // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
   const isOldCountKnown = wasListed(topic.partition(0));
-  return writtenPartitions(cluster, topic, 0, count).filter(
+  return writtenPartitions(model, topic, 0, count).filter(
     (partition) => partition.index === count - 1 || (isOldCountKnown && !wasListed(partition)),
   );
 }

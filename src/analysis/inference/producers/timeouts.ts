@@ -3,7 +3,7 @@ import { compareTimes, isAfter } from '../../../origin/instants.ts';
 import type { Client } from '../../../origin/origin.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { Transaction } from '../../model/transaction.ts';
 import { abortedErrors } from '../../model/transactions.ts';
 
@@ -13,23 +13,23 @@ export interface Timeouts {
   readonly transactions: NonEmpty<Transaction>;
 }
 
-export const timeoutsOf = derived((cluster): Timeouts[] => {
-  const all = cluster.transactions.timedOut().sort((one, other) => compareTimes(one.origin.first, other.origin.first));
-  const groups = grouped(all, ({ client, origin }) => [client.serial, clusterIdOf(cluster, origin.server)]);
+export const timeoutsOf = derived((model): Timeouts[] => {
+  const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+  const groups = grouped(all, ({ client, origin }) => [client.serial, clusterIdOf(model, origin.server)]);
   return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
 });
 
-const byClient = derived((cluster) => indexed(timeoutsOf(cluster), ({ client }) => client));
+const byClient = derived((model) => indexed(timeoutsOf(model), ({ client }) => client));
 
 /** The group of timed-out transactions that includes the one that caused this error, if any. */
-export function timeoutsBehind(cluster: Cluster, { code, origin, details }: Failure): Timeouts | undefined {
+export function timeoutsBehind(model: Model, { code, origin, details }: Failure): Timeouts | undefined {
   if (!abortedErrors.has(code)) return undefined;
   const isCause = ({ producer, refusals }: Transaction) =>
     refusals !== null &&
     producer.transactionalId === (details.transactionalId ?? producer.transactionalId) &&
     !isAfter(refusals.first.last, origin.last) &&
     !isAfter(origin.last, refusals.latest.last);
-  return byClient(cluster)
+  return byClient(model)
     .get(origin.client)
     ?.find(({ transactions }) => transactions.some(isCause));
 }

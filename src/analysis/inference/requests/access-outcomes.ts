@@ -2,13 +2,13 @@ import { isAfter } from '../../../origin/instants.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Period } from '../../entities/entry-history.ts';
 import type { Operation } from '../../entities/operations.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 /** The state of an ACL (whether it exists) or of a quota (its value, or null if it isn't set). */
 type State = boolean | number | null;
 
 /** What became of an ACL or a quota after an operation on it. Null for other operations. */
-export function accessOutcome(cluster: Cluster, operation: Operation) {
+export function accessOutcome(model: Model, operation: Operation) {
   const { origin } = operation;
   const outcome = <Entry>(periods: readonly Period<unknown, Entry>[], own: State, stateOf: (entry: Entry | null) => State) => {
     const end = stateOf(periods.at(-1)?.entry ?? null);
@@ -22,9 +22,9 @@ export function accessOutcome(cluster: Cluster, operation: Operation) {
     };
   };
   if ('acl' in operation) {
-    const periods = accessControlAt(cluster, origin.server).acls.periodsOf(operation.acl);
+    const periods = accessControlAt(model, origin.server).acls.periodsOf(operation.acl);
     return outcome(periods, operation.kind === 'acl-created', (acl) => acl !== null);
   }
   if (operation.kind !== 'quota') return null;
-  return outcome(accessControlAt(cluster, origin.server).quotas.periodsOf(operation), operation.value, (quota) => quota?.value ?? null);
+  return outcome(accessControlAt(model, origin.server).quotas.periodsOf(operation), operation.value, (quota) => quota?.value ?? null);
 }

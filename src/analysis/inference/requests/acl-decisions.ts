@@ -7,7 +7,7 @@ import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { hadAccess } from './earlier-use.ts';
 
 /** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
@@ -26,13 +26,13 @@ function requesterAndTopic({ origin: { principal, client }, topic }: Failure): s
 
 /** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
 const knownMissing = derived(
-  (cluster) => new Set(failuresOf(cluster).flatMap((each) => (each.code === UNKNOWN_TOPIC ? requesterAndTopic(each) : []))),
+  (model) => new Set(failuresOf(model).flatMap((each) => (each.code === UNKNOWN_TOPIC ? requesterAndTopic(each) : []))),
 );
 
 /** The ACL that a failed request needed; null for other errors. */
-export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | null {
+export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
   const { origin, code, resource, details } = failure;
-  const wouldCreate = details.mayCreate && knownMissing(cluster).has(requesterAndTopic(failure));
+  const wouldCreate = details.mayCreate && knownMissing(model).has(requesterAndTopic(failure));
   // `TransactionMarkerChannelManager` has this client id.
   const isBroker = origin.client.nodeId !== null || origin.client.id?.endsWith('-txn-marker-sender');
   const required = requiredAcl(origin.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');
@@ -44,10 +44,10 @@ export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | nul
 }
 
 /** The access that a refused request needed; null for other errors, and if the resource's name is unknown. */
-export function refusedAccess(cluster: Cluster, failure: Failure): Access | null {
-  const needed = missingAcl(cluster, failure);
+export function refusedAccess(model: Model, failure: Failure): Access | null {
+  const needed = missingAcl(model, failure);
   if (needed === null || needed.name === null) return null;
-  return { ...needed, name: needed.name, principal: principalOf(cluster, failure.origin), host: failure.origin.client.host };
+  return { ...needed, name: needed.name, principal: principalOf(model, failure.origin), host: failure.origin.client.host };
 }
 
 /** Whether a failure is that of an idempotent producer which may write to no topic. */
@@ -60,36 +60,36 @@ export function needsAnyTopic({ origin, code }: Failure): boolean {
  * (`ControllerApis.handleCreateTopics`). A producer id needs IDEMPOTENT_WRITE on the cluster, or WRITE on any topic (KIP-679); the topics
  * are taken from `acls`.
  */
-function alternativeAccesses(cluster: Cluster, failure: Failure, acls: readonly Acl[]): Access[] {
-  const sender = { principal: principalOf(cluster, failure.origin), host: failure.origin.client.host };
+function alternativeAccesses(model: Model, failure: Failure, acls: readonly Acl[]): Access[] {
+  const sender = { principal: principalOf(model, failure.origin), host: failure.origin.client.host };
   const onCluster = (operation: string) => ({ typeName: 'CLUSTER', name: 'kafka-cluster', operation, ...sender });
-  if (!needsAnyTopic(failure)) return missingAcl(cluster, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
+  if (!needsAnyTopic(failure)) return missingAcl(model, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
   const topics = acls.filter(({ typeName }) => typeName === 'TOPIC');
   return [onCluster('IDEMPOTENT_WRITE'), ...topics.map(({ typeName, name }) => ({ typeName, name, operation: 'WRITE', ...sender }))];
 }
 
 /** Whether the capture has all ACLs that cover a resource, because a listing included them all and no change was dropped. */
-export function showsAllAclsOn(cluster: Cluster, server: Server, resource: Access): boolean {
+export function showsAllAclsOn(model: Model, server: Server, resource: Access): boolean {
   return (
-    cluster.operations.hasAllChanges &&
-    accessControlAt(cluster, server).acls.listings.some(({ filter }) => filterSelectsAllOn(filter, resource))
+    model.operations.hasAllChanges &&
+    accessControlAt(model, server).acls.listings.some(({ filter }) => filterSelectsAllOn(filter, resource))
   );
 }
 
 /** How an ACL change caused a failure. Null unless the request would have been allowed before the change, and is refused after it. */
-export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Acl }>, failure: Failure): AclEffect | null {
+export function aclEffect(model: Model, change: Extract<Operation, { acl: Acl }>, failure: Failure): AclEffect | null {
   const { acl, kind, origin } = change;
-  const control = accessControlAt(cluster, origin.server);
-  const own = refusedAccess(cluster, failure);
+  const control = accessControlAt(model, origin.server);
+  const own = refusedAccess(model, failure);
   // A DENY or a first ACL blocks only the resource that it covers, but a deleted ALLOW may have been any of those that permit the request.
-  const refused = [own ?? [], kind === 'acl-deleted' ? alternativeAccesses(cluster, failure, [acl]) : []]
+  const refused = [own ?? [], kind === 'acl-deleted' ? alternativeAccesses(model, failure, [acl]) : []]
     .flat()
     .find((each) => coversResource(acl, each));
   if (refused === undefined) return null;
   const outcomeOf = (access: Access, at: PacketPosition, isBefore = false) =>
     authorize(control.aclsOn(access, { at, isBefore }), access).outcome;
-  const isComplete = showsAllAclsOn(cluster, origin.server, refused);
-  const workedBefore = (operation = refused.operation) => hadAccess(cluster, failure.origin, { ...refused, operation }, origin.last);
+  const isComplete = showsAllAclsOn(model, origin.server, refused);
+  const workedBefore = (operation = refused.operation) => hadAccess(model, failure.origin, { ...refused, operation }, origin.last);
   const isRestriction = (kind === 'acl-created') === (acl.permission === 'DENY');
   // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
   const access = isRestriction && refused.principal === null && workedBefore() ? { ...refused, principal: acl.principal } : refused;
@@ -98,7 +98,7 @@ export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Ac
     [origin.first, failure.origin.first].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
   if (before === 'denied' || isAllowed(access)) return null;
   if (isRestriction && mismatchesOf(acl, access).length === 0) {
-    if ([own ?? [], alternativeAccesses(cluster, failure, control.acls.targets)].flat().some(isAllowed)) return null;
+    if ([own ?? [], alternativeAccesses(model, failure, control.acls.targets)].flat().some(isAllowed)) return null;
     if (kind === 'acl-deleted') return 'revoked';
     return before === 'unmatched' && isComplete && !workedBefore() ? null : 'denied';
   }

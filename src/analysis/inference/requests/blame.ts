@@ -12,8 +12,8 @@ import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { aclEffect, needsAnyTopic } from './acl-decisions.ts';
 import { flowsBefore } from './earlier-use.ts';
 import { adjacentOperations } from './operations.ts';
@@ -71,20 +71,20 @@ export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UN
  * Maps each failure to the change that caused it: the latest change that was in effect and can produce that error. A change is not blamed
  * if the same error had already occurred before it.
  */
-export const causingChanges = derived((cluster) => {
+export const causingChanges = derived((model) => {
   const found = new Map<Failure, CausingChange>();
-  if (suspectsByTopic(cluster).size === 0) return found;
+  if (suspectsByTopic(model).size === 0) return found;
   const symptomOf = (failure: Failure) => {
     const { code, origin, details } = failure;
     const isPerClient = code === THROTTLED || details.login !== null || isAuthorizationError(code);
     const sender = isPerClient && [origin.client.serial, origin.apiKey, details.login];
     return [code, failure.broker.clusterId, failure.topic, sender];
   };
-  const failures = inOrder([...failuresOf(cluster)]);
+  const failures = inOrder([...failuresOf(model)]);
   for (const alike of grouped(failures, symptomOf)) {
-    const candidates = candidatesFor(cluster, alike);
+    const candidates = candidatesFor(model, alike);
     for (const failure of alike) {
-      const causingChange = candidates.findLast((each) => each.causes(failure) && wasInEffect(cluster, each, failure));
+      const causingChange = candidates.findLast((each) => each.causes(failure) && wasInEffect(model, each, failure));
       if (causingChange !== undefined) found.set(failure, causingChange);
       // An error that no change explains has another cause, which explains the later errors too. Unknown-topic errors are the exception,
       // since they also occur before a topic is created.
@@ -92,27 +92,27 @@ export const causingChanges = derived((cluster) => {
     }
   }
   for (const failure of found.size === 0 ? [] : failures.filter((each) => each.isForUnnamedTopic && !found.has(each))) {
-    const [causingChange] = sameErrorsByName(cluster, failure).flatMap((other) => found.get(other) ?? []);
-    if (causingChange !== undefined && wasInEffect(cluster, causingChange, failure)) found.set(failure, causingChange);
+    const [causingChange] = sameErrorsByName(model, failure).flatMap((other) => found.get(other) ?? []);
+    if (causingChange !== undefined && wasInEffect(model, causingChange, failure)) found.set(failure, causingChange);
   }
   return found;
 });
 
 const allSuspects = derived(suspectsOf);
-const aclSuspects = derived((cluster) =>
-  allSuspects(cluster)
+const aclSuspects = derived((model) =>
+  allSuspects(model)
     .filter(({ change }) => 'acl' in change)
     .slice(-MAX_SUSPECTS),
 );
 
 /** The candidate changes by topic name. The key is null for changes that are not limited to one topic. */
-const suspectsByTopic = derived((cluster) => indexed(allSuspects(cluster), ({ change }) => topicOfChange(change)));
+const suspectsByTopic = derived((model) => indexed(allSuspects(model), ({ change }) => topicOfChange(change)));
 
 /** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
-const suspectsWithUnknownIds = derived((cluster) =>
-  [...suspectsByTopic(cluster)]
+const suspectsWithUnknownIds = derived((model) =>
+  [...suspectsByTopic(model)]
     .flatMap(([name, suspects]) =>
-      name === null ? [] : suspects.filter(({ server }) => topicOfConfig(cluster, { resource: { type: TOPIC, name }, server }).id === null),
+      name === null ? [] : suspects.filter(({ server }) => topicOfConfig(model, { resource: { type: TOPIC, name }, server }).id === null),
     )
     .slice(-MAX_SUSPECTS),
 );
@@ -121,40 +121,40 @@ const suspectsWithUnknownIds = derived((cluster) =>
  * The changes that may explain a series of similar failures, with the best candidate last. A change that is not certain to apply counts
  * only if it is the only such change right before the first failure.
  */
-function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingChange[] {
+function candidatesFor(model: Model, [onset]: NonEmpty<Failure>): CausingChange[] {
   const topics = new Set([null, onset.topic?.name ?? null]);
   const suspects = needsAnyTopic(onset)
-    ? aclSuspects(cluster)
-    : [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
-  const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
+    ? aclSuspects(model)
+    : [...topics].flatMap((topic) => suspectsByTopic(model).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+  const isCertain = (each: CausingChange) => doubtAbout(model, each, onset) === null;
   const likely = suspects
-    .concat(onset.isForUnnamedTopic ? suspectsWithUnknownIds(cluster) : [])
-    .filter((each) => !isCertain(each) && errorsBeganAfter(cluster, each, onset));
+    .concat(onset.isForUnnamedTopic ? suspectsWithUnknownIds(model) : [])
+    .filter((each) => !isCertain(each) && errorsBeganAfter(model, each, onset));
   return [...(likely.length === 1 ? likely : []), ...suspects.filter(isCertain)];
 }
 
 /** Why the capture can't prove that a change applies to a failure; null if it can. */
-export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
+export function doubtAbout(model: Model, { change }: CausingChange, failure: Failure) {
   if (topicOfChange(change) !== null && failure.isForUnnamedTopic) return 'the requests have only a topic id';
   if (!('entity' in change)) return null;
   const isOfUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
   if (isOfUser && failure.origin.principal === null) return 'the login is not in the capture';
-  const quota = loweredQuota(cluster, change, failure);
-  return quota !== null && sentFarLessThan(cluster, quota, failure) ? 'the captured producers sent far less than this quota' : null;
+  const quota = loweredQuota(model, change, failure);
+  return quota !== null && sentFarLessThan(model, quota, failure) ? 'the captured producers sent far less than this quota' : null;
 }
 
 /** Whether a client that had been working began to fail right after a change, with the error that the change produces. */
-function errorsBeganAfter(cluster: Cluster, causingChange: CausingChange, onset: Failure): boolean {
+function errorsBeganAfter(model: Model, causingChange: CausingChange, onset: Failure): boolean {
   const { origin, resource, first } = onset;
-  if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInEffect(cluster, causingChange, onset) || !causingChange.causes(onset))
+  if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInEffect(model, causingChange, onset) || !causingChange.causes(onset))
     return false;
-  return flowsBefore(cluster, origin, causingChange.at).some(({ topic }) => resource === null || topic === onset.topic);
+  return flowsBefore(model, origin, causingChange.at).some(({ topic }) => resource === null || topic === onset.topic);
 }
 
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
-export const fixingChanges = derived((cluster) => {
+export const fixingChanges = derived((model) => {
   const fixes = new Set<CausingChange['change']>();
-  for (const [causingChange, entries] of indexed(causingChanges(cluster), ([, causingChange]) => causingChange)) {
+  for (const [causingChange, entries] of indexed(causingChanges(model), ([, causingChange]) => causingChange)) {
     // If the old value is known, `isUndo` already says whether it was restored.
     if (!('from' in causingChange.change) || causingChange.change.from.value !== null) continue;
     const failures = entries.map(([failure]) => failure);
@@ -165,11 +165,11 @@ export const fixingChanges = derived((cluster) => {
 });
 
 /** The changes that caused failures. */
-export const blamedChanges = derived((cluster) => new Set([...causingChanges(cluster).values()].map(({ change }) => change)));
+export const blamedChanges = derived((model) => new Set([...causingChanges(model).values()].map(({ change }) => change)));
 
-function wasInEffect(cluster: Cluster, { server, at, next }: CausingChange, failure: Failure): boolean {
+function wasInEffect(model: Model, { server, at, next }: CausingChange, failure: Failure): boolean {
   if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;
-  return mayBeOneCluster(cluster, server, failure.origin.server);
+  return mayBeOneCluster(model, server, failure.origin.server);
 }
 
 /** The change after which the failures stopped, if there is one. */
@@ -186,9 +186,9 @@ function topicOfChange(change: CausingChange['change']): string | null {
   return 'topic' in change ? change.topic.name : null;
 }
 
-function suspectsOf(cluster: Cluster): CausingChange[] {
+function suspectsOf(model: Model): CausingChange[] {
   const all = new Map<CausingChange['change'] | null | undefined, CausingChange>();
-  for (const change of cluster.configs.changes()) {
+  for (const change of model.configs.changes()) {
     const key = change.resource.type === BROKER ? topicKeyOf(change.key) : change.key;
     if (key === null || !mechanisms.has(key) || change.inherited.length > 0 || change.op === 'CREATE' || !mayHaveEffect(change)) continue;
     all.set(change, {
@@ -196,23 +196,23 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
       origin: change.by,
       server: change.server,
       at: change.by ? change.at : change.notBefore,
-      causes: (failure) => configCauses(cluster, change, key, failure),
+      causes: (failure) => configCauses(model, change, key, failure),
     });
   }
-  for (const change of adjacentOperations(cluster).keys())
+  for (const change of adjacentOperations(model).keys())
     all.set(change, {
       change,
       origin: change.origin,
       server: change.origin.server,
       at: change.origin.first,
-      causes: (failure) => operationCauses(cluster, change, failure),
+      causes: (failure) => operationCauses(model, change, failure),
     });
   for (const each of all.values())
-    each.next = all.get('resource' in each.change ? each.change.next : adjacentOperations(cluster).get(each.change)?.next);
+    each.next = all.get('resource' in each.change ? each.change.next : adjacentOperations(model).get(each.change)?.next);
   return [...all.values()].sort((one, other) => compareTimes(one.at, other.at));
 }
 
-function configCauses(cluster: Cluster, change: ConfigChange, key: string, failure: Failure): boolean {
+function configCauses(model: Model, change: ConfigChange, key: string, failure: Failure): boolean {
   const { resource, from, to } = change;
   const [errors, breaks] = mechanisms.get(key) as Mechanism;
   if (!errors.has(failure.code) || to.value === null) return false;
@@ -224,15 +224,15 @@ function configCauses(cluster: Cluster, change: ConfigChange, key: string, failu
   const topic = { type: TOPIC, name: failure.topic?.name ?? '' };
   const { nodeId } = failure.broker;
   const isItsBroker = resource.name === '' || nodeId === null || resource.name === String(nodeId);
-  return isItsBroker && cluster.configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+  return isItsBroker && model.configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
 }
 
-function operationCauses(cluster: Cluster, operation: Operation, failure: Failure): boolean {
+function operationCauses(model: Model, operation: Operation, failure: Failure): boolean {
   const { code, origin, details } = failure;
-  if ('acl' in operation) return aclEffect(cluster, operation, failure) !== null;
+  if ('acl' in operation) return aclEffect(model, operation, failure) !== null;
   if ('user' in operation)
     return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
-  if (operation.kind === 'quota') return loweredQuota(cluster, operation, failure) !== null;
+  if (operation.kind === 'quota') return loweredQuota(model, operation, failure) !== null;
   // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
   const isUninvolvedClient = origin.client !== operation.origin.client && origin.client.nodeId === null;
   return (

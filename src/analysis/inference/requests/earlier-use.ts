@@ -9,7 +9,7 @@ import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { offsetsByCommitter } from '../../entities/offsets.ts';
 import { flowsByClient } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
 const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
@@ -21,31 +21,31 @@ const creationsByClient = derived(({ configs }) =>
 );
 
 /** The flows that the sender of a request had started in the same cluster before the given time. */
-export function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
-  const flows = flowsByClient(cluster).get(client) ?? [];
-  return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(cluster, origin.server, server));
+export function flowsBefore(model: Model, { client, server }: Origin, before: PacketPosition) {
+  const flows = flowsByClient(model).get(client) ?? [];
+  return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(model, origin.server, server));
 }
 
 /** Whether the sender of a request had used this access (resource and operation) in the same cluster before the given time. */
-export function hadAccess(cluster: Cluster, requester: Origin, access: Access, before: PacketPosition): boolean {
+export function hadAccess(model: Model, requester: Origin, access: Access, before: PacketPosition): boolean {
   const { typeName, name, operation } = access;
-  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(cluster, requester, access, before)) return true;
+  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, before)) return true;
   const { client, server } = requester;
   if (operation === 'CREATE')
-    return (creationsByClient(cluster).get(client) ?? []).some(
-      (each) => isAfter(before, each.first) && mayBeOneCluster(cluster, each.server, server),
+    return (creationsByClient(model).get(client) ?? []).some(
+      (each) => isAfter(before, each.first) && mayBeOneCluster(model, each.server, server),
     );
-  const flows = flowsBefore(cluster, requester, before);
+  const flows = flowsBefore(model, requester, before);
   if (typeName === 'TRANSACTIONAL_ID')
     return (
       flows.length > 0 &&
-      writersById(cluster)
+      writersById(model)
         .get(name)
-        ?.some(({ origin }) => origin.client === client && mayBeOneCluster(cluster, origin.server, server)) === true
+        ?.some(({ origin }) => origin.client === client && mayBeOneCluster(model, origin.server, server)) === true
     );
   const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
-  const committed = (offsetsByCommitter(cluster).get(client) ?? []).filter(
-    (lag) => operation !== 'WRITE' && mayBeOneCluster(cluster, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
+  const committed = (offsetsByCommitter(model).get(client) ?? []).filter(
+    (lag) => operation !== 'WRITE' && mayBeOneCluster(model, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
   );
   const used = flows.filter(({ role }) => role !== otherRole);
   return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group?.id : topic.name) === name);
@@ -54,8 +54,8 @@ export function hadAccess(cluster: Cluster, requester: Origin, access: Access, b
 /**
  * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
  */
-function describedConfigsBefore(cluster: Cluster, { client, server }: Origin, { typeName, name }: Access, before: PacketPosition): boolean {
-  const { configs, profiles } = cluster;
+function describedConfigsBefore(model: Model, { client, server }: Origin, { typeName, name }: Access, before: PacketPosition): boolean {
+  const { configs, profiles } = model;
   // A description has only the ids of its clients, and other hosts may use the same id.
   const served = profiles.of(client)?.served;
   const type = typeName === 'TOPIC' ? TOPIC : typeName === 'GROUP' ? GROUP : null;
@@ -67,6 +67,6 @@ function describedConfigsBefore(cluster: Cluster, { client, server }: Origin, { 
         isAfter(before, each.first) &&
         (each.clientId === client.id || each.otherClients?.has(client.id)) &&
         served?.get(each.server)?.has(DESCRIBE_CONFIGS) &&
-        mayBeOneCluster(cluster, each.server, server),
+        mayBeOneCluster(model, each.server, server),
     );
 }

@@ -7,22 +7,22 @@ import { isMemberOf, membersOf } from '../../entities/memberships.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { positionsByClient } from '../../entities/positions.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { NonMemberClient } from '../../model/offsets.ts';
 import { countBefore } from './partition-increases.ts';
 
 /** The admin operations, sorted by time, without the commits of consumers that are not members of their group. */
-export const adminOperations = derived((cluster) => {
+export const adminOperations = derived((model) => {
   const seen = new Set<object | undefined>();
-  return operationsOf(cluster).flatMap((operation): Operation[] => {
+  return operationsOf(model).flatMap((operation): Operation[] => {
     const { origin } = operation;
-    if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(cluster, operation) }];
+    if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(model, operation) }];
     if (operation.kind !== 'offsets-set') return [operation];
     // How far the offsets moved is known only for a client's first commit to a group.
-    const nonMember = cluster.offsets.nonMember(origin.client, operation.group.id, origin.server);
+    const nonMember = model.offsets.nonMember(origin.client, operation.group.id, origin.server);
     const moved = seen.has(nonMember) ? null : (nonMember?.moved ?? null);
     seen.add(nonMember);
-    return isReset(cluster, origin, operation.group, operation.topics) ? [{ ...operation, moved }] : [];
+    return isReset(model, origin, operation.group, operation.topics) ? [{ ...operation, moved }] : [];
   });
 });
 
@@ -31,20 +31,20 @@ export const adminOperations = derived((cluster) => {
  * the same way, but regularly and only forward. A tool first describes the group, to make sure that it is empty
  * (`ConsumerGroupCommand.resetOffsets`).
  */
-function isReset(cluster: Cluster, origin: Origin, group: Group, topics: readonly Topic[]): boolean {
+function isReset(model: Model, origin: Origin, group: Group, topics: readonly Topic[]): boolean {
   const { client, endpoint, server } = origin;
-  const nonMember = cluster.offsets.nonMember(client, group.id, server);
+  const nonMember = model.offsets.nonMember(client, group.id, server);
   if (nonMember === undefined) return true;
-  if (!isMemberOf(cluster, client, group) && commitsWhatItRead(cluster, origin, topics, nonMember)) return false;
-  const members = membersOf(cluster, group);
+  if (!isMemberOf(model, client, group) && commitsWhatItRead(model, origin, topics, nonMember)) return false;
+  const members = membersOf(model, group);
   if (nonMember.isRegular) return members.length > 0 && members.every(({ origin }) => origin.client !== client);
   if (nonMember.hasDescribed || nonMember.moved?.back) return true;
   return members.length > 0 && members.every(({ latest }) => latest.endpoint !== endpoint);
 }
 
 /** A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to. */
-function commitsWhatItRead(cluster: Cluster, origin: Origin, topics: readonly Topic[], { moved, isRegular }: NonMemberClient): boolean {
-  const earlier = (positionsByClient(cluster).get(origin.client) ?? []).filter(
+function commitsWhatItRead(model: Model, origin: Origin, topics: readonly Topic[], { moved, isRegular }: NonMemberClient): boolean {
+  const earlier = (positionsByClient(model).get(origin.client) ?? []).filter(
     (position) => topics.includes(position.topic.likely) && isAfter(origin.first, position.origin.first),
   );
   return earlier.some(
@@ -53,9 +53,9 @@ function commitsWhatItRead(cluster: Cluster, origin: Origin, topics: readonly To
 }
 
 /** The CreateTopics operations of each topic. */
-export const creations = derived((cluster) =>
+export const creations = derived((model) =>
   indexed(
-    adminOperations(cluster).flatMap((each) => (each.kind === 'topic-created' ? each : [])),
+    adminOperations(model).flatMap((each) => (each.kind === 'topic-created' ? each : [])),
     ({ topic }) => topic,
   ),
 );
@@ -64,10 +64,10 @@ export const creations = derived((cluster) =>
  * For each operation that creates, changes or deletes a topic, ACL, quota or password: the previous and the next operation on the same
  * target.
  */
-export const adjacentOperations = derived((cluster) => {
+export const adjacentOperations = derived((model) => {
   const series = grouped(
-    adminOperations(cluster).filter((each) => targetOf(each) !== null),
-    (each) => [clusterIdOf(cluster, each.origin.server), targetOf(each)],
+    adminOperations(model).filter((each) => targetOf(each) !== null),
+    (each) => [clusterIdOf(model, each.origin.server), targetOf(each)],
   );
   return new Map(series.flatMap((all) => all.map((each, index) => [each, { previous: all[index - 1], next: all[index + 1] }] as const)));
 });
@@ -86,9 +86,9 @@ export function earlierUsers(operation: Operation): Client[] {
 }
 
 /** Whether a client deleted a topic that it had created in the capture itself and that no other host had used, as tests do. */
-export function isTemporaryTopic(cluster: Cluster, deletion: Operation): boolean {
+export function isTemporaryTopic(model: Model, deletion: Operation): boolean {
   const { client } = deletion.origin;
-  const previous = adjacentOperations(cluster).get(deletion)?.previous;
+  const previous = adjacentOperations(model).get(deletion)?.previous;
   if (previous?.kind !== 'topic-created' || previous.origin.client !== client) return false;
   return earlierUsers(deletion).every(({ host }) => host === client.host);
 }

@@ -2,7 +2,7 @@ import { indexed } from '../../../base/collections.ts';
 import { isAfter } from '../../../origin/instants.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { CountIncrease } from '../../model/partition-counts.ts';
 
 /** A partition count that grew between two responses. */
@@ -13,11 +13,11 @@ export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
 }
 
 /** By topic, without the topics that were deleted or created in between. */
-const increasesByTopic = derived((cluster) => {
-  const increases = cluster.topics.countIncreases.all();
-  const operations = indexed(increases.length > 0 ? operationsOf(cluster) : [], (each) => ('topic' in each ? each.topic : null));
+const increasesByTopic = derived((model) => {
+  const increases = model.topics.countIncreases.all();
+  const operations = indexed(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
   const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
-    const topic = topicAt(cluster, name, to.origin.server);
+    const topic = topicAt(model, name, to.origin.server);
     const earlier = (operations.get(topic) ?? []).filter(({ origin }) => isAfter(to.origin.last, origin.first));
     const isReplaced = earlier.some(
       ({ kind, origin }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(origin.first, from.origin.last),
@@ -29,12 +29,12 @@ const increasesByTopic = derived((cluster) => {
 });
 
 /** The increases that only responses show. The others are admin operations. */
-export function unrequestedIncreases(cluster: Cluster): PartitionIncrease[] {
-  return [...increasesByTopic(cluster).values()].flat().filter(({ isRequested }) => !isRequested);
+export function unrequestedIncreases(model: Model): PartitionIncrease[] {
+  return [...increasesByTopic(model).values()].flat().filter(({ isRequested }) => !isRequested);
 }
 
 /** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
-export function countBefore(cluster: Cluster, { topic, count, origin }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
-  const increases = increasesByTopic(cluster).get(topic);
+export function countBefore(model: Model, { topic, count, origin }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
+  const increases = increasesByTopic(model).get(topic);
   return increases?.find(({ to }) => to.count === count && isAfter(to.origin.last, origin.first))?.from.count ?? null;
 }

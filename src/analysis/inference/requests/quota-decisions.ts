@@ -10,8 +10,8 @@ import type { Moment } from '../../entities/entry-history.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { flowsOf } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
 const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
@@ -22,21 +22,21 @@ const FAR_BELOW = 0.1;
 /** No quota has this user (`ClientQuotaControlManager.validateEntity`), so only a listing of all users includes it. */
 const UNNAMED_USER = '';
 
-export function quotaClientOf(cluster: Cluster, origin: Origin): QuotaClient {
-  return { user: principalOf(cluster, origin)?.replace(/^[^:]*:/, '') ?? null, clientId: origin.client.id };
+export function quotaClientOf(model: Model, origin: Origin): QuotaClient {
+  return { user: principalOf(model, origin)?.replace(/^[^:]*:/, '') ?? null, clientId: origin.client.id };
 }
 
 /** The known quotas of one key for the sender of a request, in order of precedence. */
-export function quotasFor(cluster: Cluster, origin: Origin, key: string): Quota[] {
-  const { quotas } = accessControlAt(cluster, origin.server);
-  return quotasInOrder(quotaClientOf(cluster, origin), key, (target) => quotas.entryAt(target, { at: origin.last }));
+export function quotasFor(model: Model, origin: Origin, key: string): Quota[] {
+  const { quotas } = accessControlAt(model, origin.server);
+  return quotasInOrder(quotaClientOf(model, origin), key, (target) => quotas.entryAt(target, { at: origin.last }));
 }
 
 /** If the sender's login is not in the capture: for each user with quotas of its own, those that would apply if the sender were that user. */
-export function quotasOfPossibleUsers(cluster: Cluster, origin: Origin): Quota[] {
-  const { user, clientId } = quotaClientOf(cluster, origin);
+export function quotasOfPossibleUsers(model: Model, origin: Origin): Quota[] {
+  const { user, clientId } = quotaClientOf(model, origin);
   if (user !== null) return [];
-  const { quotas } = accessControlAt(cluster, origin.server);
+  const { quotas } = accessControlAt(model, origin.server);
   const users = unique(quotas.targets, userOfQuota).filter((name) => name !== null);
   const applied = (name: string, key: string) =>
     quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: origin.last })).slice(0, 1);
@@ -54,27 +54,27 @@ export function userOfQuota({ entity }: Pick<Quota, 'entity'>): string | null {
  * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
  * entities that match the client. If its user is unknown, the capture must list the quotas of all users.
  */
-export function showsAllQuotasBefore(cluster: Cluster, origin: Origin, key: string, quota: Quota | undefined): boolean {
-  const { quotas } = accessControlAt(cluster, origin.server);
-  const { user, clientId } = quotaClientOf(cluster, origin);
+export function showsAllQuotasBefore(model: Model, origin: Origin, key: string, quota: Quota | undefined): boolean {
+  const { quotas } = accessControlAt(model, origin.server);
+  const { user, clientId } = quotaClientOf(model, origin);
   const entries = quotaEntitiesOf({ user: user ?? UNNAMED_USER, clientId }).map((entity) =>
     quotas.entryAt({ entity, key }, { at: origin.last }),
   );
   const preceding = quota === undefined ? entries : entries.slice(0, entries.indexOf(quota));
-  return cluster.operations.hasAllChanges && !preceding.includes(undefined);
+  return model.operations.hasAllChanges && !preceding.includes(undefined);
 }
 
 /**
  * The quota that applied to a throttled client as a result of a change. Null unless it is lower than the previous one, and still applied
  * when the client was throttled.
  */
-export function loweredQuota(cluster: Cluster, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
+export function loweredQuota(model: Model, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
   const { key, value, origin } = change;
   if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.origin.apiKey).includes(key)) return null;
-  const { user, clientId } = quotaClientOf(cluster, failure.origin);
+  const { user, clientId } = quotaClientOf(model, failure.origin);
   // A client whose login the capture lacks may be the user that the change names.
   const client = { user: user ?? userOfQuota(change), clientId };
-  const { quotas } = accessControlAt(cluster, origin.server);
+  const { quotas } = accessControlAt(model, origin.server);
   const applied = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
   const rankOf = (target: Pick<Quota, 'entity'>) =>
     quotaEntitiesOf(client).findIndex((each) => quotaId({ entity: each, key }) === quotaId({ entity: target.entity, key }));
@@ -86,17 +86,17 @@ export function loweredQuota(cluster: Cluster, change: Extract<Operation, { kind
   return before === undefined || after.value < before.value ? after : null;
 }
 
-const producerFlows = derived((cluster) => flowsOf(cluster).filter(({ role }) => role === 'producer'));
+const producerFlows = derived((model) => flowsOf(model).filter(({ role }) => role === 'producer'));
 
 /** Whether the captured producers that may share a quota sent far too little to exceed it, before one of them was throttled. */
-export function sentFarLessThan(cluster: Cluster, { entity, key, value }: Quota, { origin, first }: Failure): boolean {
+export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { origin, first }: Failure): boolean {
   if (key !== 'producer_byte_rate' || origin.apiKey !== PRODUCE) return false;
   const isByClientId = entity.some(({ type }) => type === 'client-id');
   const end = secondsOf(first);
-  const capturedSeconds = Math.min(WINDOW_SECONDS, elapsed(cluster.capture.start, first) / 1000);
+  const capturedSeconds = Math.min(WINDOW_SECONDS, elapsed(model.capture.start, first) / 1000);
   let bytesLeft = FAR_BELOW * value * capturedSeconds;
-  for (const { origin: sender, principal, volume } of producerFlows(cluster)) {
-    if (!mayBeOneCluster(cluster, sender.server, origin.server)) continue;
+  for (const { origin: sender, principal, volume } of producerFlows(model)) {
+    if (!mayBeOneCluster(model, sender.server, origin.server)) continue;
     if (isByClientId ? sender.client.id !== origin.client.id : principal !== origin.principal) continue;
     const start = volume.resolution.bucketOf(end - WINDOW_SECONDS);
     for (const { time, bytes } of volume.buckets()) if (time >= start && time <= end) bytesLeft -= bytes;

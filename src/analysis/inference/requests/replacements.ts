@@ -4,7 +4,7 @@ import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { idChangesOf, type Topic } from '../../entities/topics.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { IdChange } from '../../model/topic-ids.ts';
 import { adjacentOperations, isTemporaryTopic } from './operations.ts';
 
@@ -21,50 +21,50 @@ export interface Replacement extends Span {
 }
 
 /** The requests that created and deleted each topic, in order of time. */
-export const creationsAndDeletions = derived((cluster) =>
+export const creationsAndDeletions = derived((model) =>
   indexed(
-    [...adjacentOperations(cluster).keys()].filter((each) => 'topic' in each),
+    [...adjacentOperations(model).keys()].filter((each) => 'topic' in each),
     ({ topic }) => topic,
   ),
 );
 
-export const replacements = derived((cluster): Replacement[] => {
-  const requested = [...adjacentOperations(cluster)].flatMap(([deletion, { next: creation }]) => {
+export const replacements = derived((model): Replacement[] => {
+  const requested = [...adjacentOperations(model)].flatMap(([deletion, { next: creation }]) => {
     if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
     const [first, last] = [deletion.origin.first, creation.origin.last];
-    return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(cluster, deletion) };
+    return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(model, deletion) };
   });
-  return [...requested, ...idChangesOf(cluster).flatMap((change) => unrequested(cluster, change.topic, change) ?? [])];
+  return [...requested, ...idChangesOf(model).flatMap((change) => unrequested(model, change.topic, change) ?? [])];
 });
 
-const byTopic = derived((cluster) => indexed(replacements(cluster), ({ topic }) => topic));
+const byTopic = derived((model) => indexed(replacements(model), ({ topic }) => topic));
 
-export function lastReplacementOf(cluster: Cluster, topic: Topic): Replacement | undefined {
-  return byTopic(cluster)
+export function lastReplacementOf(model: Model, topic: Topic): Replacement | undefined {
+  return byTopic(model)
     .get(topic)
     ?.reduce((one, other) => (isAfter(other.last, one.last) ? other : one));
 }
 
 /** The replacement of a topic that was under way at a time. */
-export function replacementAt(cluster: Cluster, topic: Topic, at: PacketPosition): Replacement | undefined {
-  return byTopic(cluster)
+export function replacementAt(model: Model, topic: Topic, at: PacketPosition): Replacement | undefined {
+  return byTopic(model)
     .get(topic)
     ?.findLast(({ first, last }) => !isAfter(first, at) && !isAfter(at, last));
 }
 
 /** The replacement that a new id shows; null if the capture has both of its requests. */
-function unrequested(cluster: Cluster, topic: Topic, idChange: Pick<IdChange, 'from' | 'to'>): Replacement | null {
+function unrequested(model: Model, topic: Topic, idChange: Pick<IdChange, 'from' | 'to'>): Replacement | null {
   const { from, to } = idChange;
-  const operations = creationsAndDeletions(cluster).get(topic) ?? [];
+  const operations = creationsAndDeletions(model).get(topic) ?? [];
   // A broker lists a deleted topic until it learns of the deletion.
   const deletion = operations.findLast(
     ({ kind, origin }) =>
       kind === 'topic-deleted' && !(elapsed(origin.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, origin.first) > 0),
   );
-  if (deletion && adjacentOperations(cluster).get(deletion)?.next?.kind === 'topic-created') return null;
+  if (deletion && adjacentOperations(model).get(deletion)?.next?.kind === 'topic-created') return null;
   const creation = operations.findLast(
     ({ kind, origin }) => kind === 'topic-created' && isAfter(origin.last, from.last) && !isAfter(origin.first, to.last),
   );
-  const wasTemporary = deletion !== undefined && isTemporaryTopic(cluster, deletion);
+  const wasTemporary = deletion !== undefined && isTemporaryTopic(model, deletion);
   return { topic, deletion, creation, idChange, first: deletion?.origin.first ?? from.last, last: to.last, wasTemporary };
 }

@@ -14,8 +14,8 @@ import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
 import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
@@ -99,39 +99,39 @@ export interface ReportableError {
 }
 
 /** The failures that are worth a finding, sorted by time. */
-export const reportedErrors = derived((cluster): ReportableError[] =>
-  inOrder([...failuresOf(cluster)]).flatMap((failure) => {
-    const causingChange = causingChanges(cluster).get(failure);
-    const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictInContext(cluster, failure) : 'harmful';
-    if (verdict === 'minor' || (causingChange === undefined && isForAwaitedInternalTopic(cluster, failure))) return [];
+export const reportedErrors = derived((model): ReportableError[] =>
+  inOrder([...failuresOf(model)]).flatMap((failure) => {
+    const causingChange = causingChanges(model).get(failure);
+    const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictInContext(model, failure) : 'harmful';
+    if (verdict === 'minor' || (causingChange === undefined && isForAwaitedInternalTopic(model, failure))) return [];
     return {
       failure,
       family: familyOf(failure),
       isHarmful: verdict === 'harmful',
-      cause: causingChange ?? timeoutsBehind(cluster, failure) ?? outageBehindFailure(cluster, failure),
+      cause: causingChange ?? timeoutsBehind(model, failure) ?? outageBehindFailure(model, failure),
     };
   }),
 );
 
-export const reportedFailures = derived((cluster): ReadonlySet<Failure> => new Set(reportedErrors(cluster).map(({ failure }) => failure)));
+export const reportedFailures = derived((model): ReadonlySet<Failure> => new Set(reportedErrors(model).map(({ failure }) => failure)));
 
 /**
  * The only failures that `summary` and the pages don't list: the client's retry soon succeeded, and the error didn't go on. Codes that
  * are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isRoutineError`).
  */
-export const routineFailures = derived((cluster): ReadonlySet<Failure> => {
-  const series = seriesOf(failuresOf(cluster).filter((failure) => !reportedFailures(cluster).has(failure)));
+export const routineFailures = derived((model): ReadonlySet<Failure> => {
+  const series = seriesOf(failuresOf(model).filter((failure) => !reportedFailures(model).has(failure)));
   const isExpected = (failure: Failure) =>
-    waitErrors.has(failure.code) || isForAwaitedInternalTopic(cluster, failure) || isCheckBeforeCreation(cluster, failure);
+    waitErrors.has(failure.code) || isForAwaitedInternalTopic(model, failure) || isCheckBeforeCreation(model, failure);
   return new Set(
     series.flatMap((episodes) => episodes.filter((each) => isExpected(each) || (episodes.length < LASTING.count && endedSoon(each)))),
   );
 });
 
 /** Whether a client asked if a topic exists, and then created it. */
-function isCheckBeforeCreation(cluster: Cluster, { code, topic, origin, last }: Failure): boolean {
+function isCheckBeforeCreation(model: Model, { code, topic, origin, last }: Failure): boolean {
   if (topic === null || !unknownTopicErrors.has(code) || recordApis.has(origin.apiKey)) return false;
-  return (creations(cluster).get(topic) ?? []).some(
+  return (creations(model).get(topic) ?? []).some(
     ({ origin: { client, first } }) => client === origin.client && isAfter(first, last) && !(elapsed(last, first) > RECOVERY_MILLIS),
   );
 }
@@ -141,20 +141,20 @@ function endedSoon({ code, first, recovered }: Failure): boolean {
 }
 
 /** Whether a producer can't retry a Produce that failed, or didn't although the capture went on. */
-export function isFatalToProducer(cluster: Cluster, failure: Failure): boolean {
+export function isFatalToProducer(model: Model, failure: Failure): boolean {
   const { origin, code, recovered, last, topic } = failure;
   if (origin.apiKey !== PRODUCE || recovered !== null) return false;
   if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
   // If another error came with it, the producer may have retried at a new leader that isn't captured.
-  const isAccompanied = (produceFailures(cluster).get(origin.client) ?? []).some(
+  const isAccompanied = (produceFailures(model).get(origin.client) ?? []).some(
     (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
   );
-  return !isAccompanied && elapsed(last, cluster.capture.end) >= LASTING.unendedMillis;
+  return !isAccompanied && elapsed(last, model.capture.end) >= LASTING.unendedMillis;
 }
 
-const produceFailures = derived((cluster) =>
+const produceFailures = derived((model) =>
   indexed(
-    failuresOf(cluster).filter(({ origin, code }) => origin.apiKey === PRODUCE && code !== THROTTLED),
+    failuresOf(model).filter(({ origin, code }) => origin.apiKey === PRODUCE && code !== THROTTLED),
     ({ origin }) => origin.client,
   ),
 );
@@ -162,12 +162,12 @@ const produceFailures = derived((cluster) =>
 /** A `minor` error gets no finding of its own. */
 type Verdict = 'minor' | 'notable' | 'harmful';
 
-function verdictInContext(cluster: Cluster, failure: Failure): Verdict {
+function verdictInContext(model: Model, failure: Failure): Verdict {
   // The rule `clients-fenced` reports these.
-  if ([failure.origin, failure.latest].every((origin) => cluster.exclusiveIds.repeatedCommits.has(origin))) return 'minor';
-  if (sequenceErrors.has(failure.code) && isFatalToProducer(cluster, failure)) return 'harmful';
+  if ([failure.origin, failure.latest].every((origin) => model.exclusiveIds.repeatedCommits.has(origin))) return 'minor';
+  if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
   const verdict = verdictOn(failure);
-  return verdict === 'minor' && isAfterSessionTimeout(cluster, failure) ? 'notable' : verdict;
+  return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
 
 function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): Verdict {
@@ -198,15 +198,15 @@ function familyOf({ code, origin: { apiKey } }: Failure): ReportableError['famil
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
-export function outageBehindFailure(cluster: Cluster, { code, origin, topic, first, longestSince }: Failure): Outage | undefined {
+export function outageBehindFailure(model: Model, { code, origin, topic, first, longestSince }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
   const isAffected = (outage: Outage) => topic === null || !recordApis.has(origin.apiKey) || mayHost(outage, topic);
-  return [longestSince, first, origin.first].map((at) => outageAt(cluster, origin.server, at, isAffected)).find(Boolean);
+  return [longestSince, first, origin.first].map((at) => outageAt(model, origin.server, at, isAffected)).find(Boolean);
 }
 
 /** The reportable errors of one family, grouped by cause and cluster. */
-export function errorsByCause(cluster: Cluster, family: ReportableError['family']): NonEmpty<ReportableError>[] {
-  const errors = reportedErrors(cluster).filter((each) => each.family === family);
+export function errorsByCause(model: Model, family: ReportableError['family']): NonEmpty<ReportableError>[] {
+  const errors = reportedErrors(model).filter((each) => each.family === family);
   return [...indexed(errors, ({ cause }) => cause).values()].flatMap((same) => grouped(same, ({ failure }) => failure.broker.clusterId));
 }
 
@@ -215,11 +215,11 @@ export function errorsByCause(cluster: Cluster, family: ReportableError['family'
  * error code.
  */
 export function errorGroups(
-  cluster: Cluster,
+  model: Model,
   family: ReportableError['family'],
   identity: (failure: Failure) => unknown,
 ): NonEmpty<ReportableError>[] {
-  return errorsByCause(cluster, family).flatMap((errors) => {
+  return errorsByCause(model, family).flatMap((errors) => {
     const groups = grouped(errors, ({ failure }) => identity(failure));
     return groups.length <= MAX_GROUPS ? groups : grouped(errors, ({ failure }) => [failure.origin.apiKey, failure.code]);
   });

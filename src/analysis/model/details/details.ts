@@ -5,8 +5,8 @@ import { MAX_GROUP_MEMBERS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { Client } from '../../../origin/origin.ts';
 import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import type { Cluster } from '../cluster.ts';
 import type { Member } from '../members.ts';
+import type { Model } from '../model.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 import type { ClientBehaviour } from './client-behaviour.ts';
 import type { MemberActivity } from './member-activity.ts';
@@ -46,9 +46,9 @@ export class Details extends PerClusterStore {
   readonly replicas = new ReplicaDetails(this.limits, this.brokers);
 
   /** For the page of a broker: the errors of each server, counted apart. */
-  errorsByServer: Cluster['errors'] | null = null;
+  errorsByServer: Model['errors'] | null = null;
 
-  constructor({ limits, brokers }: Cluster) {
+  constructor({ limits, brokers }: Model) {
     super(limits, brokers);
   }
 }

@@ -26,12 +26,12 @@ export class AccessConcerns {
   readonly #resources: readonly NamedResource[];
 
   constructor(facts: PageFacts, { clients, topics, groups }: Subjects) {
-    const { cluster } = facts;
-    const profiles = clients.flatMap((client) => cluster.profiles.of(client) ?? []);
+    const { model } = facts;
+    const profiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
     const refused = failuresOfClients(facts, clients).flatMap(({ resource }) => resource ?? []);
     this.#facts = facts;
     this.#origins = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.latest, principal: principals[0] ?? null }));
-    this.#principals = new Set(this.#origins.flatMap((origin) => [ANY_PRINCIPAL, principalOf(cluster, origin)]));
+    this.#principals = new Set(this.#origins.flatMap((origin) => [ANY_PRINCIPAL, principalOf(model, origin)]));
     this.#resources = [...[...topics, ...groups].map(namedResource), ...refused];
   }
 
@@ -42,7 +42,7 @@ export class AccessConcerns {
   /** A request of a client to which a quota may apply. A client whose login the capture lacks may be any user. */
   limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): Origin | undefined {
     return this.#origins.find((origin) => {
-      const { user, clientId } = quotaClientOf(this.#facts.cluster, origin);
+      const { user, clientId } = quotaClientOf(this.#facts.model, origin);
       const client = { user: user ?? userOfQuota({ entity }), clientId };
       return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
     });
@@ -51,7 +51,7 @@ export class AccessConcerns {
 
 /** When an admin operation, or a list of ACLs or quotas, was last seen; null if never. */
 const lastEvidence = oncePerCapture((facts) => {
-  const { operations } = facts.cluster;
+  const { operations } = facts.model;
   const evidence = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
   const times = evidence.map(({ origin }) => origin.last).filter((at) => facts.hasHappened(at));
   return times.length === 0 ? null : spanOf(times).last;
@@ -59,17 +59,17 @@ const lastEvidence = oncePerCapture((facts) => {
 
 /** The ACLs and quotas that applied at the end. `server` is any server of the subjects' cluster. */
 export function accessSection(facts: PageFacts, subjects: Subjects, server: Server | undefined): Section {
-  const { cluster } = facts;
+  const { model } = facts;
   const at = lastEvidence(facts);
   if (server === undefined || at === null) return { title: 'ACLs and quotas' };
-  const { acls, quotas } = accessControlAt(cluster, server);
+  const { acls, quotas } = accessControlAt(model, server);
   const concerns = new AccessConcerns(facts, subjects);
   const quotaRows = facts.visit(quotas.entriesAt({ at })).flatMap((quota) => {
     const origin = concerns.limitedBy(quota);
     if (origin === undefined) return [];
-    const isFirst = quotasFor(cluster, { ...origin, last: at }, quota.key)[0] === quota;
+    const isFirst = quotasFor(model, { ...origin, last: at }, quota.key)[0] === quota;
     const verdict = isFirst ? 'of those seen, this one applies' : 'another one takes precedence';
-    const doubt = quotaClientOf(cluster, origin).user === null && 'the login was not seen, so it is unknown which quota applies';
+    const doubt = quotaClientOf(model, origin).user === null && 'the login was not seen, so it is unknown which quota applies';
     return { weight: 2 + Number(isFirst), text: [message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`, plain(doubt || verdict)] };
   });
   const aclRows = facts

@@ -18,9 +18,9 @@ import { range } from './table.ts';
 /** Connections without a Kafka request have no client id, so only their host relates them to a client. */
 const attemptsAbout = lookup(
   (facts) => facts.connections.filter((each) => facts.clientOf(each) === null),
-  (each, { cluster }) => {
-    if (failedConnections(cluster).has(each)) return [each.host, each.broker, ...brokersOnHost(cluster, each.host)];
-    return isForKafka(cluster, each.server) ? [each.host, each.broker] : [];
+  (each, { model }) => {
+    if (failedConnections(model).has(each)) return [each.host, each.broker, ...brokersOnHost(model, each.host)];
+    return isForKafka(model, each.server) ? [each.host, each.broker] : [];
   },
 );
 
@@ -29,7 +29,7 @@ const silentServers = oncePerCapture(
 );
 
 export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
-  const { cluster } = facts;
+  const { model } = facts;
   const isFailed = (each: Connection) => each.outcome !== 'open' && (each.serverBytes === 0 || each.outcome === 'closed-by-server');
   // A single SYN without an answer proves little, unless the same server has also ignored retransmitted ones.
   const silent = silentServers(facts);
@@ -37,11 +37,10 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
     silent.has(each.server) && each.attempts > 0 && each.answer === null && each.clientBytes + each.serverBytes === 0;
   // Only brokers and controllers connect to a controller, and a client that closes an idle connection has not failed.
   const isOfOtherProcess = (each: Connection) =>
-    subjects.brokers.length === 0 &&
-    (brokerAt(cluster, each.server).isController || (wasIdle(each) && each.outcome === 'closed-by-client'));
+    subjects.brokers.length === 0 && (brokerAt(model, each.server).isController || (wasIdle(each) && each.outcome === 'closed-by-client'));
   const failed = attemptsAbout(facts, keysOf(subjects))
     .map((each): Connection => (isIgnored(each) ? { ...each, outcome: 'unanswered' } : each))
-    .filter((each) => isFailed(each) && !isOfOtherProcess(each) && !lacksOneDirection(cluster, each));
+    .filter((each) => isFailed(each) && !isOfOtherProcess(each) && !lacksOneDirection(model, each));
   const own = new Set(subjects.clients);
   const isShared = (host: string) => own.size > 0 && hasOtherClients(facts, host, own);
   return grouped(failed, (each) => [`${each.server}`, each.outcome, beginningOf(each), subjects.brokers.length > 0 || each.host]).map(
@@ -51,8 +50,8 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
       text: () => {
         const hosts = unique(alike, ({ host }) => host);
         return [
-          attemptsSentence(cluster, alike),
-          brokerHostSentence(cluster, alike) || unlistedSentence(facts, alike[0]),
+          attemptsSentence(model, alike),
+          brokerHostSentence(model, alike) || unlistedSentence(facts, alike[0]),
           nextConnectionSentence(facts, soleClient(subjects), alike),
           hosts.some(isShared) && plain('other clients run on that host too, and may have opened these connections'),
         ];
@@ -86,18 +85,18 @@ function unlistedSentence({ brokers }: PageFacts, { broker }: Connection): Messa
 }
 
 const alertsAbout = lookup(
-  ({ cluster, scope }) =>
-    [...cluster.connections.tls.values()].flatMap(({ facts, connections, last }) => {
-      const { alert, first, host, server } = resolved(cluster, facts);
+  ({ model, scope }) =>
+    [...model.connections.tls.values()].flatMap(({ facts, connections, last }) => {
+      const { alert, first, host, server } = resolved(model, facts);
       return alert && scope.overlaps(first, last) ? { alert, first, last, host, server, connections } : [];
     }),
-  ({ host, server }, { cluster }) => [host, brokerAt(cluster, server)],
+  ({ host, server }, { model }) => [host, brokerAt(model, server)],
 );
 
 export function tlsAlerts(facts: PageFacts, subjects: Subjects): Event[] {
-  const { cluster } = facts;
+  const { model } = facts;
   return alertsAbout(facts, keysOf(subjects)).map(({ alert, first, last, server, connections }) => {
-    const where = message`${say.counted(connections, 'TLS connection')} to ${say.listener(cluster, server)}`;
+    const where = message`${say.counted(connections, 'TLS connection')} to ${say.listener(model, server)}`;
     return { first, last, weight: connections, text: () => [message`on ${where}, the ${alert.from} ${plain(alert.words)}`] };
   });
 }

@@ -25,17 +25,17 @@ export function brokerIntroduction(facts: PageFacts, broker: Broker): Message {
 
 /** When a broker was stopped or unresponsive, and when its replicas were out of sync. */
 export function availabilitySection(facts: PageFacts, broker: Broker): Section {
-  const { cluster, scope } = facts;
+  const { model, scope } = facts;
   const unavailable = message`the ${broker.isController ? 'controller' : 'broker'} became unavailable`;
-  const events = outages(cluster)
-    .filter((outage) => brokerOf(cluster, outage) === broker && scope.overlaps(outage.first, outage.back))
+  const events = outages(model)
+    .filter((outage) => brokerOf(model, outage) === broker && scope.overlaps(outage.first, outage.back))
     .map(({ first, back }): Event => {
       const text = back
         ? message`${unavailable}, and was seen back ${say.duration(elapsed(first, back))} later`
         : message`${unavailable}, and was not seen to come back`;
       return { first, last: back ?? first, weight: 1, text: () => [text] };
     });
-  const periods = outOfSyncPeriods(cluster).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));
+  const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));
   if (periods.length > 0) {
     const partitions = say.counted(unique(periods, ({ partition }) => partition).length, 'partition');
     const open = periods.filter(({ back }) => back === null || !facts.hasHappened(back)).length;
@@ -51,9 +51,9 @@ export function availabilitySection(facts: PageFacts, broker: Broker): Section {
 
 /** The addresses that were advertised for a broker, beside those at which clients reached it. */
 export function listenerSection(facts: PageFacts, broker: Broker): Section {
-  const { cluster, details } = facts;
-  const all = [...details.nodes.listeners.values()].filter(({ server }) => clusterIdOf(cluster, server) === broker.clusterId);
-  const own = all.filter(({ nodeId, server }) => brokerWithId(cluster, nodeId, server) === broker);
+  const { model, details } = facts;
+  const all = [...details.nodes.listeners.values()].filter(({ server }) => clusterIdOf(model, server) === broker.clusterId);
+  const own = all.filter(({ nodeId, server }) => brokerWithId(model, nodeId, server) === broker);
   const sharing = ({ host, port }: (typeof all)[number]) =>
     all.filter((each) => each.host === host && each.port === port && each.nodeId !== broker.nodeId);
   const reached = broker.servers.filter((server) => facts.connections.some((each) => each.server === server));
@@ -66,7 +66,7 @@ export function listenerSection(facts: PageFacts, broker: Broker): Section {
     reached.length > 0 && message`connections went to ${used}${isAsAdvertised ? ', as advertised' : ''}`,
   );
   const shared = own.map((each) => {
-    const others = sharing(each).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server));
+    const others = sharing(each).map(({ nodeId, server }) => brokerWithId(model, nodeId, server));
     return others.length > 0 && message`the address ${addressOf(each)} is also advertised for ${say.brokers(others)}`;
   });
   return table(facts, 'Listeners', [], [], { note, facts: [...shared, ...reached.flatMap((server) => offerSentences(facts, server))] });

@@ -30,7 +30,7 @@ import { increaseMessage, increaseSourceSentences } from '../../findings/wording
 import { overridesOf } from '../../inference/configs/overrides.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { AccessConcerns } from './access-section.ts';
 import { type Event, eventSection } from './events.ts';
 import { ANY_SUBJECT, failuresOfClients, lookup } from './lookups.ts';
@@ -45,13 +45,13 @@ function keysOfWrite(facts: PageFacts, resource: Resource, server: Server, by: O
 }
 
 const changesAbout = lookup(
-  ({ cluster, scope }) => cluster.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.overlaps(at)),
+  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.overlaps(at)),
   ({ resource, server, by }, facts) => keysOfWrite(facts, resource, server, by),
 );
 
 /** The creations of topics, and the writes that no change stands for: those that were refused, only validated, or got no response. */
 const otherWritesAbout = lookup(
-  ({ cluster: { configs }, scope }) => {
+  ({ model: { configs }, scope }) => {
     const applied = new Set(configs.changes().map(({ by }) => by));
     const isOther = (write: ConfigWrite) => isCreation(write) || !(isAccepted(write) || (write.errorCode === null && applied.has(write)));
     return configs.writes().filter((write) => isOther(write) && scope.overlaps(write.first));
@@ -84,20 +84,20 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
 
 /** A broker's config concerns a topic if the topic inherits it, or if it is a topic's key that was set on brokers by mistake. */
 function mentionedIn(
-  { cluster }: PageFacts,
+  { model }: PageFacts,
   subjects: Subjects,
   { type, name }: Resource,
   keys: readonly string[],
   server: Server,
 ): Mentioned {
-  if (type === TOPIC) return { topics: [topicAt(cluster, name, server)] };
-  if (type === GROUP) return { groups: [groupAt(cluster, name, server)] };
+  if (type === TOPIC) return { topics: [topicAt(model, name, server)] };
+  if (type === GROUP) return { groups: [groupAt(model, name, server)] };
   if (type !== BROKER && type !== BROKER_LOGGER) return {};
   const inCluster = <Item extends { readonly clusterId: string | null }>(all: readonly Item[]) =>
-    all.filter(({ clusterId }) => clusterId === clusterIdOf(cluster, server));
+    all.filter(({ clusterId }) => clusterId === clusterIdOf(model, server));
   const isForTopics = type === BROKER && keys.some((key) => configKey(TOPIC, key) !== undefined || topicKeyOf(key) !== null);
   return {
-    brokers: name === '' ? inCluster(subjects.brokers) : [brokerWithId(cluster, Number(name), server)],
+    brokers: name === '' ? inCluster(subjects.brokers) : [brokerWithId(model, Number(name), server)],
     topics: isForTopics ? inCluster(subjects.topics) : [],
   };
 }
@@ -106,7 +106,7 @@ function mentionedIn(
 type Actor = (origin: Origin) => Message;
 
 /** One event for equal changes of one client. A request that deletes keys which may never have been set often names dozens of them. */
-function changeEvents({ cluster }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
+function changeEvents({ model }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
   const sameAs = ({ by, resource, key, from, to, effect, op, edit }: ConfigChange) => {
     const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
     // All loggers below a changed one follow it.
@@ -118,11 +118,11 @@ function changeEvents({ cluster }: PageFacts, changes: readonly ConfigChange[], 
     ...spanOf(alike.map(({ at }) => at)),
     // A long list drops the writes without effect first, and then the changes without a known author.
     weight: alike[0].effect === 'none' ? 1 : alike[0].by === null ? 2 : 3,
-    text: () => changeSentences(cluster, alike, actor),
+    text: () => changeSentences(model, alike, actor),
   }));
 }
 
-function changeSentences(cluster: Cluster, changes: NonEmpty<ConfigChange>, actor: Actor): Sentences {
+function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: Actor): Sentences {
   const [change] = changes;
   const { by, op, effect, inherited } = change;
   const config = configsMessage(changes);
@@ -138,8 +138,8 @@ function changeSentences(cluster: Cluster, changes: NonEmpty<ConfigChange>, acto
     effect === 'unknown' && plain('what was set before was not seen'),
     unconfirmedSentence(change),
     readBackMessage(change),
-    ...caveatSentences([change], cluster),
-    ...ofEachKey.flatMap((last) => overridesOf(last, cluster).map(overriddenSentence)),
+    ...caveatSentences([change], model),
+    ...ofEachKey.flatMap((last) => overridesOf(last, model).map(overriddenSentence)),
   ];
 }
 
@@ -160,12 +160,12 @@ function writeEvents(facts: PageFacts, writes: readonly ConfigWrite[], actor: Ac
   }));
 }
 
-function writeSentences({ cluster, options }: PageFacts, writes: NonEmpty<ConfigWrite>, actor: Actor): Sentences {
+function writeSentences({ model, options }: PageFacts, writes: NonEmpty<ConfigWrite>, actor: Actor): Sentences {
   const [write] = writes;
   const { resource, edits, errorCode, validateOnly, layout } = write;
   const settings = edits.map(({ key, op, value }) => {
     const name = plain(visibleText(key));
-    const isHidden = value === null || (!options.showSecrets && cluster.configs.history.secrecy.isSecret(resource.type, key));
+    const isHidden = value === null || (!options.showSecrets && model.configs.history.secrecy.isSecret(resource.type, key));
     const setting = op === 'DELETE' || isHidden ? name : message`${name}=${typed('value', value, visibleText(value))}`;
     return op === 'SET' || op === 'REPLACE_ALL' ? setting : message`${plain(op.toLowerCase())} ${setting}`;
   });
@@ -188,7 +188,7 @@ function targetsOf(operation: Operation): Mentioned | null {
 }
 
 const operationsNaming = lookup(
-  ({ cluster, scope }) => adminOperations(cluster).filter(({ kind, origin }) => kind !== 'topic-created' && scope.overlaps(origin.first)),
+  ({ model, scope }) => adminOperations(model).filter(({ kind, origin }) => kind !== 'topic-created' && scope.overlaps(origin.first)),
   (operation) => {
     const targets = targetsOf(operation);
     return targets ? keysOf({ ...targets, clients: [operation.origin.client] }) : [ANY_SUBJECT];
@@ -224,16 +224,16 @@ function operationEvents(facts: PageFacts, operations: readonly Operation[], act
 }
 
 const configsOfTopics = lookup(
-  ({ cluster }) => [...cluster.configs.inEachCluster(TOPIC)],
-  ({ resource, server }, { cluster }) => [topicAt(cluster, resource.name, server)],
+  ({ model }) => [...model.configs.inEachCluster(TOPIC)],
+  ({ resource, server }, { model }) => [topicAt(model, resource.name, server)],
 );
 
 /** The deletions and new creations of topics whose requests are not in the capture. */
 function loggedTopicEvents(facts: PageFacts, { topics }: Subjects): Event[] {
-  const { cluster, scope } = facts;
+  const { model, scope } = facts;
   return configsOfTopics(facts, topics).flatMap(({ resource, server }) =>
     topicEventsOf(resource).flatMap((event) => {
-      const [at, topic] = [timeOf(event), topicAt(cluster, resource.name, server)];
+      const [at, topic] = [timeOf(event), topicAt(model, resource.name, server)];
       if (event.write !== null || !scope.overlaps(at)) return [];
       const verb = event.kind === 'deletion' ? 'deleted' : 'created again';
       return { first: at, last: at, weight: 3, text: () => [message`the metadata log shows that ${say.topic(topic)} was ${verb}`] };
@@ -242,7 +242,7 @@ function loggedTopicEvents(facts: PageFacts, { topics }: Subjects): Event[] {
 }
 
 const increasesOfTopics = lookup(
-  ({ cluster }) => unrequestedIncreases(cluster),
+  ({ model }) => unrequestedIncreases(model),
   ({ topic }) => [topic],
 );
 

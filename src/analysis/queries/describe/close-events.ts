@@ -6,8 +6,8 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Close } from '../../model/details/request-log.ts';
+import type { Model } from '../../model/model.ts';
 import type { Event } from './events.ts';
 import { flowsAbout, lookup } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -47,19 +47,19 @@ const closesAbout = lookup(
       .map((close) => closedConnection(close, resetByNetwork))
       .filter((close) => !isOrderly(close));
   },
-  ({ by, origin: { client, server }, request }, { cluster }) => [
+  ({ by, origin: { client, server }, request }, { model }) => [
     by === 'server' ? client : null,
     ...keysOf({
       clients: [client],
-      brokers: [brokerAt(cluster, server)],
-      topics: request.topics.map(({ topic }) => topicAt(cluster, topic, server)),
+      brokers: [brokerAt(model, server)],
+      topics: request.topics.map(({ topic }) => topicAt(model, topic, server)),
     }),
   ],
 );
 
 /** One event for the connections that were closed in the same way. */
 export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
-  const { cluster } = facts;
+  const { model } = facts;
   // The last request of a topic's client need not name the topic. An incremental Fetch, for example, names none.
   const users = flowsAbout(facts, subjects.topics).map(({ origin }) => origin.client);
   const closes = closesAbout(facts, [...keysOf(subjects), ...users]);
@@ -73,7 +73,7 @@ export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
   return grouped(closes, kindOf).map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
     weight: alike.length,
-    text: () => [message`${whoClosed(cluster, subjects, alike)}, ${whenClosed(alike)}`, ...requestFacts(cluster, alike)],
+    text: () => [message`${whoClosed(model, subjects, alike)}, ${whenClosed(alike)}`, ...requestFacts(model, alike)],
   }));
 }
 
@@ -100,10 +100,10 @@ function isOrderly({ closer, stage, delayMillis, beganWithReset, request }: Clos
 }
 
 /** `broker 1 closed 5 connections of client "a"` */
-function whoClosed(cluster: Cluster, subjects: Subjects, closes: NonEmpty<ClosedConnection>): Message {
+function whoClosed(model: Model, subjects: Subjects, closes: NonEmpty<ClosedConnection>): Message {
   const [{ closer, beganWithReset }] = closes;
   const clients = soleClient(subjects) ? null : say.clients(unique(closes, ({ origin }) => origin.client));
-  const brokers = say.brokers(closes.map(({ origin }) => brokerAt(cluster, origin.server)));
+  const brokers = say.brokers(closes.map(({ origin }) => brokerAt(model, origin.server)));
   const what = message`${beganWithReset ? 'reset' : 'closed'} ${say.counted(closes.length, 'connection')}`;
   const whose = clients ? message` of ${clients}` : [];
   return {
@@ -129,7 +129,7 @@ function whenClosed(closes: NonEmpty<ClosedConnection>): Message {
 }
 
 /** What the last requests had in common, if they are of one API. */
-function requestFacts(cluster: Cluster, closes: NonEmpty<ClosedConnection>): Sentences {
+function requestFacts(model: Model, closes: NonEmpty<ClosedConnection>): Sentences {
   const [{ request, closer, stage, origin }, ...others] = closes;
   if (others.some((other) => other.origin.apiKey !== origin.apiKey)) return [];
   const positions = closes.map(({ requests }) => requests);
@@ -138,7 +138,7 @@ function requestFacts(cluster: Cluster, closes: NonEmpty<ClosedConnection>): Sen
       positions.every((position) => position <= 2) &&
       message`that was request ${range(positions, say.number)} on the connection`,
     closes.every(({ isUnnegotiated }) => isUnnegotiated) && plain('the server had refused ApiVersions, and the client had not asked again'),
-    ...contextOf(cluster, [request, ...others.map((other) => other.request)], 'closes'),
+    ...contextOf(model, [request, ...others.map((other) => other.request)], 'closes'),
     closer === 'client' && fetchLimitSentence(request, stage === 'waiting'),
   ];
 }

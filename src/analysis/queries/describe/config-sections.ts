@@ -77,8 +77,8 @@ function shownValues(
   return all.filter((last) => options.hasKey?.(last.key) ?? (isAdded(last) || (isOverride(resource.type, last) && !isSkipped(last))));
 }
 
-function valuesOf({ cluster, options }: PageFacts, configured: Configured): NotedValue[] {
-  return withCaveats(cluster, configured, lastValuesOf(configured, options));
+function valuesOf({ model, options }: PageFacts, configured: Configured): NotedValue[] {
+  return withCaveats(model, configured, lastValuesOf(configured, options));
 }
 
 function valueText({ options }: PageFacts, { key, value, isSecret }: LastValue): Message {
@@ -264,10 +264,10 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
 }
 
 /** Groups the parts of one cluster and type that have the same values. */
-function alike({ cluster }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[] {
+function alike({ model }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[] {
   return grouped(parts, ({ configured: { resource, server }, values }) => [
     resource.type,
-    clusterIdOf(cluster, server),
+    clusterIdOf(model, server),
     values.map((last) => [last.key, last.value, sourceOf(last), last.caveat]),
   ]);
 }
@@ -308,7 +308,7 @@ function brokerSection(facts: PageFacts, same: NonEmpty<Part>): Section {
 }
 
 /** `topic orders`, `topics a, b, c`; in brief, `40 topics`. */
-function resourceNames({ cluster, style }: PageFacts, parts: NonEmpty<Part>, isBrief: boolean): Message {
+function resourceNames({ model, style }: PageFacts, parts: NonEmpty<Part>, isBrief: boolean): Message {
   const all = parts.map(({ configured }) => configured);
   const { resource, server } = parts[0].configured;
   const noun = plainName(codeName(resourceTypes, resource.type));
@@ -319,7 +319,7 @@ function resourceNames({ cluster, style }: PageFacts, parts: NonEmpty<Part>, isB
       : isClusterDefault(each)
         ? plain('(default for all)')
         : name(kind, each.name);
-  const clusterId = clusterIdOf(cluster, server);
+  const clusterId = clusterIdOf(model, server);
   const inCluster = (names: Message) => say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
   if (all.length === 1 && isClusterDefault(resource)) return inCluster(plain('the default for all brokers'));
   const isFull = !Number.isFinite(style.maxRows);

@@ -28,13 +28,13 @@ export function symptomsOf(facts: PageFacts, configured: Configured): ConfigSymp
 
 /** Records that were read although they were older than the retention of that time. */
 function oldRecords(facts: PageFacts, configured: Configured): ConfigSymptom[] {
-  const { cluster } = facts;
+  const { model } = facts;
   const { resource, server } = configured;
-  const topic = topicOfConfig(cluster, configured).likely;
+  const topic = topicOfConfig(model, configured).likely;
   const reads = clientOffsetsInTopics(facts, [topic]);
   const tooOld = reads.flatMap(({ began, origin, times }: SeenOffsets) => {
     const at = (began?.origin ?? origin).first;
-    const [retention, policy] = ['retention.ms', 'cleanup.policy'].map((key) => cluster.configs.valueAt(resource, key, at, server)?.value);
+    const [retention, policy] = ['retention.ms', 'cleanup.policy'].map((key) => model.configs.valueAt(resource, key, at, server)?.value);
     const ageMillis = secondsOf(at) * 1000 - times.oldest;
     if (retention === undefined || Number(retention) < 0 || !listItems(policy ?? 'delete').includes('delete')) return [];
     return ageMillis > Number(retention) + RETENTION_CHECK_MILLIS ? { ageMillis, retention } : [];

@@ -53,7 +53,7 @@ function connectionColumns<Item>(facts: PageFacts, connectionsOf: (item: Item) =
     counted('closed by client', 'closed-by-client'),
     counted('closed by server', 'closed-by-server'),
     counted('reset in transit', 'reset-by-network'),
-    counted(wouldShowClosing(facts.cluster) ? 'still open' : 'no close seen', 'open'),
+    counted(wouldShowClosing(facts.model) ? 'still open' : 'no close seen', 'open'),
   ];
 }
 
@@ -61,7 +61,7 @@ function isOpenedIn({ scope }: PageFacts, { attempts, answer, first }: Connectio
   return attempts > 0 && answer === 'accepted' && scope.overlaps(first);
 }
 
-export const profilesByHost = oncePerCapture(({ cluster }) => indexed(cluster.profiles.all(), ({ client }) => client.host));
+export const profilesByHost = oncePerCapture(({ model }) => indexed(model.profiles.all(), ({ client }) => client.host));
 
 export function hasOtherClients(facts: PageFacts, host: string, own: ReadonlySet<Client>): boolean {
   return (profilesByHost(facts).get(host) ?? []).some(({ client }) => !own.has(client));
@@ -69,19 +69,19 @@ export function hasOtherClients(facts: PageFacts, host: string, own: ReadonlySet
 
 /** By server. Connections without a request count only if no other client runs on their host. */
 export function connectionSection(facts: PageFacts, clients: readonly Client[], hosts: readonly string[]): Section {
-  const { cluster, end } = facts;
+  const { model, end } = facts;
   const own = new Set(clients);
   const ownHosts = hosts.filter((host) => !hasOtherClients(facts, host, own));
   // A connection that has been idle since before the capture may belong to another client, which the capture doesn't show.
   const isAboutHost = clients.length === 0 || facts.scope.filter?.options.client !== undefined;
   const mayBeOwn = ({ attempts, clientBytes }: Connection) => isAboutHost || attempts > 0 || clientBytes > 0;
   const chosen = connectionsAbout(facts, [...clients, ...ownHosts]).filter(
-    (each) => facts.clientOf(each) !== null || (isForKafka(cluster, each.server) && mayBeOwn(each)),
+    (each) => facts.clientOf(each) !== null || (isForKafka(model, each.server) && mayBeOwn(each)),
   );
   const byServer = [...indexed(chosen, ({ server }) => server)];
   const open = connectionsLeftOpen(facts, chosen);
   const idle = open.map(({ last }) => elapsed(last, end)).filter((idleMillis) => idleMillis >= 0);
-  const advertised = clients.flatMap((client) => cluster.bootstraps.unfinished.get(client)?.advertised ?? []);
+  const advertised = clients.flatMap((client) => model.bootstraps.unfinished.get(client)?.advertised ?? []);
   const reached = new Set(chosen.flatMap(({ server, serverBytes }) => (serverBytes > 0 ? server.address : [])));
   const unreached = advertised.some(({ address }) => reached.has(address)) ? [] : advertised.map(({ address }) => say.endpoint(address));
   return table(
@@ -89,7 +89,7 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
     'Connections',
     byServer,
     [
-      { heading: 'to', of: ([server]) => say.listener(cluster, server), isName: true },
+      { heading: 'to', of: ([server]) => say.listener(model, server), isName: true },
       { heading: 'total', of: ([, all]) => all.length },
       ...connectionColumns(facts, ([, all]: (typeof byServer)[number]) => all),
     ],
@@ -105,12 +105,12 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
 }
 
 /** What a server can't do. Controllers offer none of the APIs of clients, which is normal. */
-export function offerSentences({ cluster }: PageFacts, server: Server): Sentences {
-  const { offer } = cluster.servers.of(server);
+export function offerSentences({ model }: PageFacts, server: Server): Sentences {
+  const { offer } = model.servers.of(server);
   const missing = [...basicApis].filter((apiKey) => offer?.versions.has(apiKey) === false);
   return [
     offer &&
       missing.length > 0 &&
-      message`${say.listener(cluster, server)} offers ${say.counted(offer.versions.size, 'API')}, but not ${say.joined(', ', ...missing.map(say.api))}`,
+      message`${say.listener(model, server)} offers ${say.counted(offer.versions.size, 'API')}, but not ${say.joined(', ', ...missing.map(say.api))}`,
   ];
 }

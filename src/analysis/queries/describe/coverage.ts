@@ -16,7 +16,7 @@ import type { PageFacts } from './page-facts.ts';
 import { leaderMovesOfTopics } from './replica-sections.ts';
 
 /** What the whole capture lacks. */
-export const captureCaveats = oncePerCapture(({ cluster }) => unreadRows(cluster).map(({ explanation }) => plain(`${explanation}.`)));
+export const captureCaveats = oncePerCapture(({ model }) => unreadRows(model).map(({ explanation }) => plain(`${explanation}.`)));
 
 /** The host of all clients in the capture. Undefined if there are several, or if it is a loopback address. */
 function soleClientHost(facts: PageFacts): string | undefined {
@@ -48,8 +48,8 @@ function isSeenOnlyFromPeers(facts: PageFacts, broker: Broker): boolean {
   return clients.length > 0 && clients.every(({ host, nodeId }) => !ownHosts.has(host) && (nodeId !== null || brokerHosts.has(host)));
 }
 
-function onlyFromPeersSentence({ cluster }: PageFacts, brokers: Message): Message {
-  const capturedAt = capturedBroker(cluster);
+function onlyFromPeersSentence({ model }: PageFacts, brokers: Message): Message {
+  const capturedAt = capturedBroker(model);
   if (capturedAt === null) return message`the capture has requests to ${brokers} only from other brokers' hosts`;
   return message`captured at ${say.broker(capturedAt)}, so the clients' requests to ${brokers} are missing`;
 }
@@ -104,7 +104,7 @@ export function coordinatorCaveats(facts: PageFacts, coordinators: readonly Brok
 
 /** About the brokers of the clusters that these requests went to. */
 export function clusterCaveats(facts: PageFacts, usages: PageFacts['usages']): Sentences {
-  const clusterIds = new Set(usages.map(({ origin }) => brokerAt(facts.cluster, origin.server).clusterId));
+  const clusterIds = new Set(usages.map(({ origin }) => brokerAt(facts.model, origin.server).clusterId));
   const brokers = facts.brokers.members.filter(({ clusterId }) => clusterIds.size === 0 || clusterIds.has(clusterId));
   if (brokers.length === 0) return unknownBrokersCaveats(facts, plain('which brokers the cluster has'));
   return uncapturedBrokersCaveats(facts, brokers, say.brokers);

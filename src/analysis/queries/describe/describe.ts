@@ -22,8 +22,8 @@ function isChosenResource(choice: SubjectChoice, type: number, name: string): bo
   return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));
 }
 
-function chosenResources({ cluster }: PageFacts, choice: SubjectChoice): Configured[] {
-  return configuredResources(cluster).filter(({ resource: { type, name } }) => isChosenResource(choice, type, name));
+function chosenResources({ model }: PageFacts, choice: SubjectChoice): Configured[] {
+  return configuredResources(model).filter(({ resource: { type, name } }) => isChosenResource(choice, type, name));
 }
 
 /** The pages for a choice: one for each cluster that has its subject, or an index. None if nothing matches. */
@@ -68,7 +68,7 @@ function unidentifiedBrokerPages(facts: PageFacts): DescribePage[] {
 /** The rows that other commands have for the chosen subjects, and the last values of their configs. */
 export function* describeRows(options: DescribeOptions, choice: SubjectChoice): Generator<DescribeRow> {
   const { scope, packets, hasKey } = options;
-  const { cluster } = scope;
+  const { model } = scope;
   const facts = new PageFacts(options, NO_STYLE);
   const subjects = chosenSubjects(facts, choice);
   const isAll = choice.filter === null;
@@ -77,15 +77,15 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
   for (const configured of chosenResources(facts, choice))
     for (const last of lastValuesOf(configured, options)) if (hasKey?.(last.key) !== false) yield lastValueRow(configured, last, options);
   const ids = new Set(subjects.clients.map(({ id }) => id));
-  for (const row of historyRows(cluster, options)) {
+  for (const row of historyRows(model, options)) {
     const isOwn = isChosenResource(choice, Number(row.resourceType), row.resourceName) || row.by.some(({ clientId }) => ids.has(clientId));
     if (isOwn && hasKey?.(row.key) !== false) yield row;
   }
   if (hasKey) return;
   const members = subjects.groups.flatMap((group) => facts.membersOf(group));
   for (const client of new Set([...subjects.clients, ...members.map((member) => facts.requestOf(member).client)])) {
-    const profile = cluster.profiles.of(client);
-    if (profile) yield profileRow(cluster, profile, packets);
+    const profile = model.profiles.of(client);
+    if (profile) yield profileRow(model, profile, packets);
   }
   const isOwnTraffic = isAll ? () => true : trafficTest(facts, subjects);
   for (const row of new TrafficQuery(scope).rows()) if (isOwnTraffic(row)) yield row;

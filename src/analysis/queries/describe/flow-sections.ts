@@ -54,18 +54,18 @@ interface FlowSum extends Flow {
 }
 
 /** The pages of a group and of one service are about its instances, so they have a row for each. */
-function rowsOf({ cluster, isFull }: PageFacts, flows: readonly Flow[], { about }: FlowView): FlowSum[] {
+function rowsOf({ model, isFull }: PageFacts, flows: readonly Flow[], { about }: FlowView): FlowSum[] {
   const alone = (flow: Flow): FlowSum => ({ ...flow, instances: [flow] });
   if (isFull || !(about === 'topic' || about === 'services')) return flows.map(alone);
   // The title of a client's page has the id.
   const nameOf = (service: Service<Flow>, { topic, group }: Flow) => {
-    if (about === 'topic') return serviceCell(cluster, service, topic.name, group?.id);
+    if (about === 'topic') return serviceCell(model, service, topic.name, group?.id);
     const hosts = unique(service.clients, ({ host }) => host);
     return hosts.length > 1 ? say.counted(hosts.length, 'host') : say.host(service.clients[0].host);
   };
   return [...indexed(flows, ({ topic }) => topic).values()].flatMap(
     (ofTopic) =>
-      flowsByService(cluster, ofTopic, MAX_INSTANCE_ROWS)?.map((service) => {
+      flowsByService(model, ofTopic, MAX_INSTANCE_ROWS)?.map((service) => {
         const sum = service.items.reduce(joinFlows);
         return { ...sum, instances: service.items, service: nameOf(service, sum) };
       }) ?? ofTopic.map(alone),
@@ -113,7 +113,7 @@ export function volumeOf(
 }
 
 const duplicatesInFlows = lookup(
-  ({ cluster }) => duplicatesOf(cluster),
+  ({ model }) => duplicatesOf(model),
   ({ retry }) => [flowKey(retry)],
 );
 
@@ -128,7 +128,7 @@ function emptySection(title: string, noun: 'reads' | 'writes', { uncertain = [] 
 export const flowsOfUnnamedTopics = oncePerCapture(({ flows }) => flows.filter(({ topic }) => topic.likely.isUnnamed));
 
 export function writeSection(facts: PageFacts, title: string, view: FlowView): Section {
-  const { cluster, scope } = facts;
+  const { model, scope } = facts;
   const flows = view.flows.filter(({ role }) => role === 'producer');
   if (flows.length === 0) return emptySection(title, 'writes', view);
   const sentIn = (flow: Flow) => sentByFlow(facts).get(flowKey(flow)) ?? [];
@@ -142,10 +142,9 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
   const unconfirmed = (recordsOf: (records: UnconfirmedRecords) => number) => (flow: FlowSum) =>
     sumOf(sentBy(flow), (each) => (each.unconfirmed === null ? 0 : recordsOf(each.unconfirmed)));
   // Later requests are queued behind an overdue one.
-  const overdue = ({ oldestInFlight, inFlight }: UnconfirmedRecords) =>
-    oldestInFlight && isOverdue(cluster, oldestInFlight) ? inFlight : 0;
+  const overdue = ({ oldestInFlight, inFlight }: UnconfirmedRecords) => (oldestInFlight && isOverdue(model, oldestInFlight) ? inFlight : 0);
   const idempotence = ({ instances }: FlowSum) => {
-    const values = instances.flatMap(({ origin }) => cluster.profiles.of(origin.client)?.settings.get('enable.idempotence') ?? []);
+    const values = instances.flatMap(({ origin }) => model.profiles.of(origin.client)?.settings.get('enable.idempotence') ?? []);
     return values.length > 0 ? plain(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
   };
   const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => scope.overlaps(retry.origin.first));
@@ -243,11 +242,11 @@ function duplicateSentence({ records, distinctRecords, isProven, original, retry
 
 /** A client's own page has its transactions in its profile. */
 function transactionSentence(
-  { cluster, scope }: PageFacts,
+  { model, scope }: PageFacts,
   { origin, topic, transactionsCommitted, transactionsAborted }: Flow,
 ): Message | false {
-  const open = cluster.transactions.openOf(origin.client).filter((each) => scope.overlaps(each.origin.first, null));
-  const hasOpen = open.some((each) => topicsWrittenBy(cluster, each).includes(topic));
+  const open = model.transactions.openOf(origin.client).filter((each) => scope.overlaps(each.origin.first, null));
+  const hasOpen = open.some((each) => topicsWrittenBy(model, each).includes(topic));
   if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return false;
   const ended = message`${transactionsCommitted} committed, ${transactionsAborted} aborted`;
   return message`transactions of ${say.client(origin.client)} in ${say.topic(topic)}: ${ended}${hasOpen ? '; it had one open at the end' : ''}`;
@@ -329,8 +328,8 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
 }
 
 /** Fetch positions cover the whole capture, so this is unknown for a time window. */
-function partialReaderSentence({ cluster, scope }: PageFacts, { origin: { client }, topic }: Flow): Message | undefined {
-  const reader = scope.filter === null ? partialReadersOf(cluster, topic).get(client) : undefined;
+function partialReaderSentence({ model, scope }: PageFacts, { origin: { client }, topic }: Flow): Message | undefined {
+  const reader = scope.filter === null ? partialReadersOf(model, topic).get(client) : undefined;
   if (reader === undefined) return undefined;
   const indexes = (all: readonly Partition[]) =>
     message`${say.plural(all.length, 'partition')} ${numberRanges(all.map(({ index }) => index))}`;
@@ -339,11 +338,11 @@ function partialReaderSentence({ cluster, scope }: PageFacts, { origin: { client
 }
 
 /** The records that a client read again, as in its profile. That covers the whole capture, so it is unknown for a time window. */
-const rereadCounter = oncePerCapture(({ cluster, scope }) => {
+const rereadCounter = oncePerCapture(({ model, scope }) => {
   const known = new Map<Client, ReadonlyMap<Flow, number>>();
   return (flow: Flow) => {
-    const profile = scope.filter === null ? cluster.profiles.of(flow.origin.client) : undefined;
-    const countsOf = () => new Map(profile && factsOf(cluster, profile).reads.map((read) => [read.flow, read.recordsAgain]));
+    const profile = scope.filter === null ? model.profiles.of(flow.origin.client) : undefined;
+    const countsOf = () => new Map(profile && factsOf(model, profile).reads.map((read) => [read.flow, read.recordsAgain]));
     return interned(known, flow.origin.client, countsOf).get(flow);
   };
 });

@@ -14,27 +14,27 @@ import { withSharedId } from '../../inference/consumers/consumers.ts';
 import { commitsWithoutJoining } from '../../inference/consumers/reader-groups.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
-import { derived } from '../../model/cluster.ts';
 import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
+import { derived } from '../../model/model.ts';
 import { lookup, usagesAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
 import { after, type Column, clientNames, type List, listOf, name, numberRanges, table, topicName } from './table.ts';
 
 const outsideCommitsToGroups = lookup(
-  ({ cluster }) => commitsWithoutJoining(cluster),
+  ({ model }) => commitsWithoutJoining(model),
   ({ group }) => [group],
 );
 
 /** Each membership is a row, so a client that joined again has several. */
 export function memberSection(facts: PageFacts, title: string, groups: readonly Group[]): Section {
-  const { cluster } = facts;
+  const { model } = facts;
   const members = groups.flatMap((group) => facts.membersOf(group));
   const nameOf = memberNames(facts, members);
   const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ origin }) => origin.apiKey === OFFSET_COMMIT);
   const committers = outsideCommitsToGroups(facts, groups).flatMap(({ group, origin: { client, first } }) =>
-    facts.hasHappened(first) && hasCommitted(client) && !isMemberOf(cluster, client, group) ? client : [],
+    facts.hasHappened(first) && hasCommitted(client) && !isMemberOf(model, client, group) ? client : [],
   );
   if (members.length + committers.length === 0) return { title, absent: 'members' };
   const isImplied = members.every((member) => readsAllItsTopics(facts, facts.topicsOf(member)));
@@ -80,7 +80,7 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
 export function describedMembersOf(facts: PageFacts, group: Group): (DescribedMember & MemberTopics)[] {
   const description = facts.descriptionOf(group);
   if (description === undefined) return [];
-  const seen = new Set(membersOf(facts.cluster, group).flatMap(({ id, firstId }) => [id, firstId]));
+  const seen = new Set(membersOf(facts.model, group).flatMap(({ id, firstId }) => [id, firstId]));
   return description.members.flatMap((member) => (seen.has(member.memberId) ? [] : { ...member, origin: description.origin }));
 }
 
@@ -120,7 +120,7 @@ function orNotSeen(members: readonly Member[], of: Column<Member>['of']): Column
 /** A member that is first seen late, and without a join, may have joined at a coordinator outside the capture. */
 export function joinedText(facts: PageFacts, { isNew, generation, origin, sessionTimeoutMillis }: Member): Message {
   if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(origin.first)}`;
-  const isEarly = elapsed(facts.cluster.capture.start, origin.first) <= sessionTimeoutMillis;
+  const isEarly = elapsed(facts.model.capture.start, origin.first) <= sessionTimeoutMillis;
   return isEarly ? plain('before the capture') : message`before ${facts.when(origin.first)}`;
 }
 
@@ -131,7 +131,7 @@ export function memberNames(facts: PageFacts, members: readonly Member[]): (memb
   const nameOf = clientNames(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
-    return withSharedId(facts.cluster).has(member) && endpointCounts.get(client.id) !== 1
+    return withSharedId(facts.model).has(member) && endpointCounts.get(client.id) !== 1
       ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}`
       : nameOf(client);
   };
@@ -140,37 +140,37 @@ export function memberNames(facts: PageFacts, members: readonly Member[]): (memb
 /** Whether a member's assignment names all the topics of its subscription, if that is known. */
 function readsAllItsTopics(facts: PageFacts, latest: MemberTopics | undefined): boolean {
   if (latest === undefined) return true;
-  const assigned = new Set(assignedPartitions(facts.cluster, latest).map(({ topic }) => topic));
-  return !latest.pattern && (subscribedTopics(facts.cluster, latest) ?? []).every((topic) => assigned.has(topic));
+  const assigned = new Set(assignedPartitions(facts.model, latest).map(({ topic }) => topic));
+  return !latest.pattern && (subscribedTopics(facts.model, latest) ?? []).every((topic) => assigned.has(topic));
 }
 
 function subscriptionOf(facts: PageFacts, latest: MemberTopics | undefined): List | null {
-  const topics = ((latest && subscribedTopics(facts.cluster, latest)) ?? []).toSorted((one, other) => one.serial - other.serial);
+  const topics = ((latest && subscribedTopics(facts.model, latest)) ?? []).toSorted((one, other) => one.serial - other.serial);
   return listOf([...topics.map(topicName), ...(latest?.pattern ? [message`pattern ${name('text', latest.pattern)}`] : [])]);
 }
 
 /** `orders [0 to 3]`; the topics with the most partitions come first. */
 function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List | Message | null {
   if (latest?.assignment === undefined) return null;
-  const byTopic = [...indexed(assignedPartitions(facts.cluster, latest), ({ topic }) => topic)];
+  const byTopic = [...indexed(assignedPartitions(facts.model, latest), ({ topic }) => topic)];
   const parts = byTopic
     .sort(([, one], [, other]) => other.length - one.length)
     .map(([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
   return listOf(parts) ?? plain('nothing');
 }
 
-const departures = derived((cluster) => new Map(departuresWithoutLeaving(cluster).map(({ member, at }) => [member, at])));
+const departures = derived((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
 
 /** Its coordinator redirected or disconnected it, so it may have gone on at a broker outside the capture. */
 export function isOutOfSight(facts: PageFacts, { latest, hasLostCoordinator }: Member): boolean {
-  const { endedBy, ended } = connectionOf(facts.cluster, latest) ?? {};
+  const { endedBy, ended } = connectionOf(facts.model, latest) ?? {};
   return hasLostCoordinator ? facts.hasHappened(latest.first) : endedBy === 'server' && !!ended && facts.hasHappened(ended);
 }
 
 /** What had become of a member by the end of the time window; null if it was still there. */
 export function absenceOf(facts: PageFacts, member: Member): Message | null {
   const { end, fencedAt, latest, sessionTimeoutMillis } = member;
-  const departure = departures(facts.cluster).get(member);
+  const departure = departures(facts.model).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
   // The capture shows only when a member learned of its removal.
   if (end && facts.hasHappened(end.origin.first))
@@ -209,7 +209,7 @@ function memberSentences(facts: PageFacts, members: readonly Member[]): Message[
 }
 
 const rebalancesOfGroups = lookup(
-  ({ cluster }) => rebalancesOf(cluster),
+  ({ model }) => rebalancesOf(model),
   ({ group }) => [group],
 );
 

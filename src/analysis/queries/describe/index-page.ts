@@ -48,7 +48,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];
-  const point = capturePoint(facts.cluster);
+  const point = capturePoint(facts.model);
   const unconfirmedWrites = unconfirmedWriteRows(facts.scope).map(({ explanation }) => plain(explanation));
   const trafficCaveats = [
     ...clusterCaveats(facts, facts.serverUsages),
@@ -81,9 +81,9 @@ function subjectSections(facts: PageFacts, { topics, groups, clients, brokers }:
   ];
 }
 
-function clusterColumn<Item extends { readonly clusterId: string | null }>({ cluster }: PageFacts): Column<Item> | false {
+function clusterColumn<Item extends { readonly clusterId: string | null }>({ model }: PageFacts): Column<Item> | false {
   return (
-    hasSeveralClusters(cluster) && { heading: 'cluster', of: ({ clusterId }) => (clusterId === null ? null : name('cluster', clusterId)) }
+    hasSeveralClusters(model) && { heading: 'cluster', of: ({ clusterId }) => (clusterId === null ? null : name('cluster', clusterId)) }
   );
 }
 
@@ -118,12 +118,12 @@ function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
 
 /** With `topic`, only the lag in that topic, since its page lists the readers. */
 export function groupSection(facts: PageFacts, groups: readonly Group[], topic?: Topic): Section {
-  const { cluster } = facts;
+  const { model } = facts;
   const isShown = (each: Topic) => topic === undefined || each.likely === topic.likely;
   const offsets = indexed(topic ? offsetsAbout(facts, [topic.likely]) : facts.offsets, ({ group }) => group);
   const rows = groups.map((group) => {
     const [flows, own] = [flowsAbout(facts, [group]), offsets.get(group) ?? []];
-    const named = [...[...flows, ...own].map((each) => each.topic), ...(topicsByGroup(cluster).get(group) ?? [])];
+    const named = [...[...flows, ...own].map((each) => each.topic), ...(topicsByGroup(model).get(group) ?? [])];
     const topics = unique(named.filter(isShown), ({ likely }) => likely);
     return { group, clusterId: group.clusterId, flows, topics, members: facts.membersOf(group), ...lagOver(facts, own, topics) };
   });
@@ -153,7 +153,7 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
 }
 
 function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
-  const usages = indexed(facts.serverUsages, ({ origin }) => brokerAt(facts.cluster, origin.server));
+  const usages = indexed(facts.serverUsages, ({ origin }) => brokerAt(facts.model, origin.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
     return broker.isController ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));

@@ -8,7 +8,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type ConfigOrigin, originOf } from '../../../protocol/schema/config-verdicts.ts';
 import { resourceTypes } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { type ConfigOptions, resourceMembers, sourced } from '../config-members.ts';
 
@@ -19,7 +19,7 @@ export interface LastValue extends LastConfig {
 }
 
 /** The resources of all types, once for each cluster. */
-export function configuredResources({ configs }: Cluster): Configured[] {
+export function configuredResources({ configs }: Model): Configured[] {
   return [...resourceTypes.keys()].flatMap((type) => [...configs.inEachCluster(type)]);
 }
 
@@ -28,7 +28,7 @@ export function configuredResources({ configs }: Cluster): Configured[] {
  * to a new topic of that name.
  */
 export function lastValuesOf(configured: Configured, { scope }: ConfigOptions): LastValue[] {
-  const { history } = scope.cluster.configs;
+  const { history } = scope.model.configs;
   const deletion = lastDeletionOf(scope, configured);
   const isDeleted = deletion?.isCreatedAgain === false;
   const all = history
@@ -54,7 +54,7 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): { at: PacketPos
 }
 
 export function lastValueRow({ resource, server }: Configured, last: LastValue, { scope, showSecrets }: ConfigOptions): LastValueRow {
-  const clusterId = clusterIdOf(scope.cluster, server);
+  const clusterId = clusterIdOf(scope.model, server);
   return {
     type: 'lastValue',
     ...resourceMembers(resource),
@@ -68,14 +68,14 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
   };
 }
 
-const resourcesByName = derived((cluster) => indexed(configuredResources(cluster), ({ resource }) => resource.name));
+const resourcesByName = derived((model) => indexed(configuredResources(model), ({ resource }) => resource.name));
 
 export function configsOf(
-  { cluster }: Pick<Scope, 'cluster'>,
+  { model }: Pick<Scope, 'model'>,
   type: number,
   resourceName: string,
   clusterId: string | null,
 ): Configured | undefined {
-  const named = resourcesByName(cluster).get(resourceName);
-  return named?.find(({ resource, server }) => resource.type === type && clusterIdOf(cluster, server) === clusterId);
+  const named = resourcesByName(model).get(resourceName);
+  return named?.find(({ resource, server }) => resource.type === type && clusterIdOf(model, server) === clusterId);
 }

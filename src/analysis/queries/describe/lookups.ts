@@ -74,13 +74,13 @@ export const clientOffsetsInTopics = lookup(
 /** By client or broker. */
 export const usagesAbout = lookup(
   ({ usages }) => usages,
-  ({ origin }, { cluster }) => [origin.client, brokerAt(cluster, origin.server)],
+  ({ origin }, { model }) => [origin.client, brokerAt(model, origin.server)],
 );
 
 /** By broker, and by client or else, if they carried no request, by host. */
 export const connectionsAbout = lookup(
   ({ connections }) => connections,
-  (connection, facts) => [facts.clientOf(connection) ?? connection.host, brokerAt(facts.cluster, connection.server)],
+  (connection, facts) => [facts.clientOf(connection) ?? connection.host, brokerAt(facts.model, connection.server)],
 );
 
 export const failuresOfClients = lookup(

@@ -6,8 +6,8 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Group } from '../../entities/groups.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import { derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import { derived } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { absenceOf, joinedText, memberNames } from './group-sections.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -68,9 +68,9 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
 }
 
 /** The member that took each member's place in its client. A client that has several members at once has no entries. */
-const successors = derived((cluster) => {
+const successors = derived((model) => {
   const next = new Map<Member, Member | undefined>();
-  for (const all of indexed(cluster.groups.members(), ({ latest }) => latest.client).values()) {
+  for (const all of indexed(model.groups.members(), ({ latest }) => latest.client).values()) {
     const isSequence = all.every(({ origin }, at) => !isAfter(all[at - 1]?.latest.first ?? origin.first, origin.first));
     if (isSequence) for (const [at, member] of all.entries()) next.set(member, all[at + 1]);
   }
@@ -78,11 +78,11 @@ const successors = derived((cluster) => {
 });
 
 /** The last Fetch of a member's client, from the member's join to the client's next join. */
-function lastFetchOf({ cluster, details }: PageFacts, member: Member): { readonly at: PacketPosition; readonly isShared: boolean } | null {
-  const successor = successors(cluster).get(member);
+function lastFetchOf({ model, details }: PageFacts, member: Member): { readonly at: PacketPosition; readonly isShared: boolean } | null {
+  const successor = successors(model).get(member);
   const next = successor && details.activities.get(successor);
   const at = next ? next.fetchBefore : details.lastFetches.get(member.latest.client);
-  return !at || (member.isNew && isAfter(member.origin.first, at)) ? null : { at, isShared: !successors(cluster).has(member) };
+  return !at || (member.isNew && isAfter(member.origin.first, at)) ? null : { at, isShared: !successors(model).has(member) };
 }
 
 /** `36 s (13:29:05 to 13:29:41)`; null if the silence is too short to matter. */
@@ -92,6 +92,6 @@ function silenceText(facts: PageFacts, member: Member): Message | null {
   const { first, last, heartbeat } = silence;
   const value = elapsed(first, last);
   if (value < NOTABLE_SHARE_OF_SESSION * member.sessionTimeoutMillis && member.end?.how !== 'removed') return null;
-  const bound = wouldShow(facts.cluster, heartbeat, first, last) ? undefined : 'upper';
+  const bound = wouldShow(facts.model, heartbeat, first, last) ? undefined : 'upper';
   return say.joined(' ', quantityText(facts, { value, bound }, say.duration), message`(${facts.when(first, last)})`);
 }

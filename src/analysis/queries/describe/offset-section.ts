@@ -46,9 +46,7 @@ export function offsetSection(
   const nameOf = clientNames(all.flatMap(({ owners }) => owners ?? []));
   const nobodyIn = (group: Group | null) =>
     plain(
-      group && facts.scope.filter?.options.until === undefined && showsAllMembers(facts.cluster, group)
-        ? 'nobody'
-        : 'nobody in the capture',
+      group && facts.scope.filter?.options.until === undefined && showsAllMembers(facts.model, group) ? 'nobody' : 'nobody in the capture',
     );
   const rows = grouped(
     all.map((progress) => ({ index: progress.partition.index, values: valuesOf(facts, progress) })),
@@ -131,18 +129,18 @@ function progressOf(
   readingsOfFlow: (flow: Flow) => Reading[],
   clients: ReadonlySet<ClientName> | null,
 ): Progress[] {
-  const { cluster } = facts;
+  const { model } = facts;
   const byPartition = <Item extends { readonly partition: Partition }>(items: readonly Item[]) =>
     indexed(items, ({ partition }) => partition.likely);
   const members = group ? assigneesOf(facts, group) : [];
   const present = members.filter(({ isGone }) => !isGone);
   const assignments = (of: readonly Assignee[]) =>
     of.flatMap(({ known, ...assignee }) =>
-      known ? assignedPartitions(cluster, known).map((partition) => ({ partition, ...assignee })) : [],
+      known ? assignedPartitions(model, known).map((partition) => ({ partition, ...assignee })) : [],
     );
   const owners = byPartition(assignments(present));
   const knowsOwners = !clients && present.length > 0 && present.every(({ known }) => known?.assignment !== undefined);
-  const subscribed = new Set(present.flatMap(({ known }) => (known && subscribedTopics(cluster, known)) ?? []));
+  const subscribed = new Set(present.flatMap(({ known }) => (known && subscribedTopics(model, known)) ?? []));
   const positions = byPartition(offsetsAbout(facts, [group]));
   // What a client read can't be told apart by group.
   const readings = byPartition(flows.filter((flow) => facts.groupsOf(flow).length < 2).flatMap(readingsOfFlow));

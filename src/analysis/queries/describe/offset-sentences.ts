@@ -33,7 +33,7 @@ export function offsetSentences(facts: PageFacts, positions: readonly FetchPosit
 export function unsubscribedSentences(facts: PageFacts, offsets: readonly CommittedOffset[]): Message[] {
   return grouped(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((same) => {
     const [{ group, topic }] = same;
-    if (!isUnsubscribed(facts.cluster, same, facts.end)) return [];
+    if (!isUnsubscribed(facts.model, same, facts.end)) return [];
     const lag = lagSum(same);
     const effect = lag ? message`, so its lag of ${say.number(lag)} there grows with each record that is written` : [];
     return [message`no member of ${say.group(group)} subscribes to ${say.topic(topic)}, but the group still has offsets in it${effect}`];
@@ -133,17 +133,17 @@ function rewindSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): 
 
 const uncommittedInGroups = lookup(
   ({ details }) => [...details.partitions.uncommitted.values()],
-  ({ group, origin }, { cluster }) => [groupAt(cluster, group, origin.server)],
+  ({ group, origin }, { model }) => [groupAt(model, group, origin.server)],
 );
 
 /** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
 function lossSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {
-  const { cluster } = facts;
+  const { model } = facts;
   const byPartition = indexed(offsets, ({ partition }) => partition);
   const groups = unique(offsets, ({ group }) => group);
   const losses = uncommittedInGroups(facts, groups).flatMap((event) => {
-    const { partition, origin, at } = inPartition(cluster, event);
-    const known = byPartition.get(partition)?.find(({ group }) => group === groupAt(cluster, event.group, origin.server));
+    const { partition, origin, at } = inPartition(model, event);
+    const known = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, origin.server));
     const before = known?.committed.points().findLast(({ time }) => time < secondsOf(at));
     return before && facts.scope.overlaps(at) ? { partition, at, value: before.value } : [];
   });

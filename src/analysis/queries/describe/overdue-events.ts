@@ -8,8 +8,8 @@ import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isOverdue } from '../../inference/brokers/waits.ts';
 import { pendingUntil } from '../../inference/interruptions.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Unanswered } from '../../model/connections.ts';
+import type { Model } from '../../model/model.ts';
 import type { Event } from './events.ts';
 import { lookup } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -21,33 +21,33 @@ const clientAndServer = ({ origin: { client, server, first } }: { readonly origi
   scope.overlaps(first) ? [client, server] : [];
 
 /** The requests that had long been in flight at the end. A rebalance or an earlier long poll may justify that. */
-const longWaitsOf = lookup(({ cluster, end }) => {
+const longWaitsOf = lookup(({ model, end }) => {
   const isLong = (each: Unanswered) =>
     each.origin.responseState === 'in-flight' &&
     elapsed(each.origin.first, end) >= TIMEOUT_MILLIS &&
-    elapsed(each.origin.first, pendingUntil(cluster, each.origin)) >= allowedMillis(each) + TIMEOUT_MILLIS;
-  return cluster.connections.unanswered.all().filter(isLong);
+    elapsed(each.origin.first, pendingUntil(model, each.origin)) >= allowedMillis(each) + TIMEOUT_MILLIS;
+  return model.connections.unanswered.all().filter(isLong);
 }, clientAndServer);
 
-const overtakenOf = lookup(({ cluster }) => cluster.connections.overtaken.all(), clientAndServer);
+const overtakenOf = lookup(({ model }) => model.connections.overtaken.all(), clientAndServer);
 
 /** Requests that were still waiting at the end, and those whose response came out of order. */
 export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
-  const { cluster, end } = facts;
+  const { model, end } = facts;
   const own = [...subjects.clients, ...subjects.brokers.flatMap(({ servers }) => servers)];
-  const waits = indexed(longWaitsOf(facts, own), ({ origin }) => isOverdue(cluster, origin));
+  const waits = indexed(longWaitsOf(facts, own), ({ origin }) => isOverdue(model, origin));
   const [overdue = [], justified = []] = [waits.get(true), waits.get(false)];
   const [ahead] = justified.flatMap(({ behind }) => (behind && allowedMillis(behind) > 0 ? behind : []));
   return [
-    ...requestEvents(cluster, overdue, (requests, { first }) => [
+    ...requestEvents(model, overdue, (requests, { first }) => [
       message`${requests} still had no response at the end, after up to ${say.duration(elapsed(first, end))}`,
     ]),
-    ...requestEvents(cluster, justified, (requests, { first }) => [
+    ...requestEvents(model, justified, (requests, { first }) => [
       message`${requests} had been in flight for at least ${say.duration(TIMEOUT_MILLIS)} when the capture ended, the oldest for ${say.duration(elapsed(first, end))}`,
       ahead &&
         message`an earlier ${say.api(ahead.origin.apiKey)} on the same connection allowed the broker to wait ${say.duration(allowedMillis(ahead))}`,
     ]),
-    ...requestEvents(cluster, overtakenOf(facts, own), (requests) => [
+    ...requestEvents(model, overtakenOf(facts, own), (requests) => [
       message`${requests} got a response only after a later request on the same connection`,
     ]),
   ];
@@ -55,13 +55,13 @@ export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
 
 /** One event for all these requests; none if there are none. */
 function requestEvents(
-  cluster: Cluster,
+  model: Model,
   all: readonly { readonly origin: Origin }[],
   text: (requests: Message, span: Span) => Sentences,
 ): Event[] {
   if (all.length === 0) return [];
   const span = spanOf(all.map(({ origin }) => origin.first));
-  const brokers = say.brokers(all.map(({ origin }) => brokerAt(cluster, origin.server)));
+  const brokers = say.brokers(all.map(({ origin }) => brokerAt(model, origin.server)));
   const apis = say.listed(all.map(({ origin }) => say.api(origin.apiKey)));
   return [{ ...span, weight: all.length, text: () => text(message`${say.counted(all.length, 'request')} to ${brokers} (${apis})`, span) }];
 }

@@ -26,12 +26,12 @@ import {
   topicAt,
 } from '../../entities/topics.ts';
 import { groupsOfFlow } from '../../inference/consumers/reader-groups.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
@@ -75,7 +75,7 @@ export class PageFacts {
   readonly options: DescribeOptions;
   readonly style: PageStyle;
   readonly scope: Scope;
-  readonly cluster: Cluster;
+  readonly model: Model;
   readonly details: Details;
   readonly lag: LagQuery;
   readonly leaders: LeaderQuery;
@@ -109,32 +109,32 @@ export class PageFacts {
 
   constructor(options: DescribeOptions, style: PageStyle) {
     const { scope, details } = options;
-    const { cluster, filteredCounts: counts } = scope;
+    const { model, filteredCounts: counts } = scope;
     const likely = ({ partition }: { readonly partition: Partition }) => partition.likely;
     this.options = options;
     this.style = style;
     this.scope = scope;
-    this.cluster = cluster;
+    this.model = model;
     this.details = details;
     this.lag = new LagQuery(scope);
     this.leaders = new LeaderQuery(scope);
     this.brokers = new BrokerQuery(scope, details.nodes, this.leaders);
     this.replicas = new ReplicaQuery(scope, details.replicas, this.leaders);
-    this.flows = flowsOf(cluster, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
+    this.flows = flowsOf(model, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
     this.#logs = indexed(
-      [...logsOf(cluster, counts.offsets.traffic).values()].filter(({ topic }) => topic.hasGuessedName),
+      [...logsOf(model, counts.offsets.traffic).values()].filter(({ topic }) => topic.hasGuessedName),
       likely,
     );
     this.offsets = [
-      ...committedOffsetsOf(cluster, counts.offsets).map((each) =>
+      ...committedOffsetsOf(model, counts.offsets).map((each) =>
         each.log || this.#logs.size === 0 ? each : { ...each, log: this.logOf(each.partition) },
       ),
-      ...shareOffsetsIn(cluster, counts.offsets.shares),
+      ...shareOffsetsIn(model, counts.offsets.shares),
     ];
-    this.shareDeliveries = shareDeliveriesIn(cluster, counts.volumes.shares);
-    this.failures = failurePartsOf(cluster, counts.requests.errors);
-    this.failuresByServer = details.errorsByServer ? failurePartsOf(cluster, details.errorsByServer) : this.failures;
-    this.connections = tcpConnections(cluster).filter(({ first, ended }) => scope.overlaps(first, ended));
+    this.shareDeliveries = shareDeliveriesIn(model, counts.volumes.shares);
+    this.failures = failurePartsOf(model, counts.requests.errors);
+    this.failuresByServer = details.errorsByServer ? failurePartsOf(model, details.errorsByServer) : this.failures;
+    this.connections = tcpConnections(model).filter(({ first, ended }) => scope.overlaps(first, ended));
     const used = indexed(
       this.connections.filter((each) => this.clientOf(each) !== null),
       ({ broker }) => broker,
@@ -147,21 +147,21 @@ export class PageFacts {
       this.usages.filter(({ damaged }) => damaged > 0),
       ({ origin }) => origin.client,
     );
-    this.sent = Array.from(details.partitions.sent.values(), (each) => inPartition(cluster, each));
+    this.sent = Array.from(details.partitions.sent.values(), (each) => inPartition(model, each));
     this.clientOffsets = indexed(
-      Array.from(details.partitions.offsets.values(), (each) => inPartition(cluster, each)),
+      Array.from(details.partitions.offsets.values(), (each) => inPartition(model, each)),
       likely,
     );
     this.positions = indexed(
-      positionsOf(cluster).filter(({ origin }) => this.hasHappened(origin.first)),
+      positionsOf(model).filter(({ origin }) => this.hasHappened(origin.first)),
       likely,
     );
-    this.listedTopics = indexed(details.topics.values(), ({ name, server }) => topicAt(cluster, name, server));
+    this.listedTopics = indexed(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
     const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.origin).first);
     this.#participants =
       scope.filter?.options.until === undefined
         ? null
-        : indexed([...cluster.groups.participants.all()].filter(earlier), ({ member }) => member);
+        : indexed([...model.groups.participants.all()].filter(earlier), ({ member }) => member);
   }
 
   /** The rules run only when this is first read, since the search for a subject's name needs no findings. */
@@ -193,7 +193,7 @@ export class PageFacts {
 
   /** A partition's watermarks. */
   logOf(partition: Partition): PartitionLog | undefined {
-    return logsOf(this.cluster, this.scope.filteredCounts.offsets.traffic).get(partition) ?? this.#logs.get(partition)?.[0];
+    return logsOf(this.model, this.scope.filteredCounts.offsets.traffic).get(partition) ?? this.#logs.get(partition)?.[0];
   }
 
   /** It has a time if it was seen only after the window. */
@@ -203,7 +203,7 @@ export class PageFacts {
   }
 
   groupsOf(flow: Flow): Group[] {
-    return groupsOfFlow(this.cluster, flow);
+    return groupsOfFlow(this.model, flow);
   }
 
   /** Whether the capture lacks batch headers of a flow, or parts of its client's other requests, which may have been for its topic. */
@@ -214,26 +214,26 @@ export class PageFacts {
 
   /** A member's latest subscription and assignment. */
   topicsOf(member: Member): MemberTopics | undefined {
-    const own = this.#participants ? this.#participants.get(member)?.at(-1) : this.cluster.groups.participants.of(member);
-    const described = describedTopicsOf(this.cluster, member);
+    const own = this.#participants ? this.#participants.get(member)?.at(-1) : this.model.groups.participants.of(member);
+    const described = describedTopicsOf(this.model, member);
     return filledIn(own, described && this.hasHappened(described.origin.first) ? described : undefined);
   }
 
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
   descriptionOf(group: Group): GroupDescription | undefined {
-    const description = currentDescription(this.cluster, group);
+    const description = currentDescription(this.model, group);
     return description && this.hasHappened(description.origin.first) ? description : undefined;
   }
 
   /** Whether a member had left its group, or been removed from it. */
   isGone(member: Member): boolean {
     if (member.end !== null) return this.hasHappened(member.end.origin.first);
-    return isGone(this.cluster, member) && elapsed(member.latest.last, this.end) > member.sessionTimeoutMillis;
+    return isGone(this.model, member) && elapsed(member.latest.last, this.end) > member.sessionTimeoutMillis;
   }
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
-    const all = this.visit(membersOf(this.cluster, group));
+    const all = this.visit(membersOf(this.model, group));
     return all.filter(({ origin, end }) => this.scope.overlaps(origin.first, end?.origin.last ?? null));
   }
 
@@ -244,7 +244,7 @@ export class PageFacts {
 
   /** The client that sent the first request on a connection; null if it carried none. */
   clientOf({ stream }: Connection): Client | null {
-    return this.cluster.network.byStream.get(stream)?.client ?? null;
+    return this.model.network.byStream.get(stream)?.client ?? null;
   }
 
   /** `15:24:18`, `15:24:18 to 15:24:42` */

@@ -90,7 +90,7 @@ export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
   };
 }
 
-const serversByCluster = oncePerCapture(({ cluster }) => indexed(cluster.directory.all(), (server) => clusterIdOf(cluster, server)));
+const serversByCluster = oncePerCapture(({ model }) => indexed(model.directory.all(), (server) => clusterIdOf(model, server)));
 
 /** `used` are the topics, groups and coordinators that the subjects use: their changes and failures matter to the subjects too. */
 function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
@@ -158,26 +158,26 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
 }
 
 function groupPage(facts: PageFacts, group: Group): DescribePage {
-  const { cluster } = facts;
+  const { model } = facts;
   const members = facts.membersOf(group);
   const clients = [...new Set(members.flatMap(({ origin, latest }) => [origin.client, latest.client]))];
   const flows = flowsAbout(facts, [group]);
   const offsets = offsetsAbout(facts, [group]);
   const topics = unique(
-    [...[...flows, ...offsets].map(({ topic }) => topic), ...(topicsByGroup(cluster).get(group) ?? [])],
+    [...[...flows, ...offsets].map(({ topic }) => topic), ...(topicsByGroup(model).get(group) ?? [])],
     ({ likely }) => likely,
   );
   const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
   const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
-  const withPollInterval = clients.filter((client) => sendsPollInterval(cluster, client));
-  const withoutPollInterval = clients.filter((client) => !sendsPollInterval(cluster, client));
+  const withPollInterval = clients.filter((client) => sendsPollInterval(model, client));
+  const withoutPollInterval = clients.filter((client) => !sendsPollInterval(model, client));
   const limits = (what: string, millis: readonly number[]) =>
     millis.length > 0 && message`${plain(what)} ${say.listed(millis.map(say.duration))}`;
   const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms', of = clients) =>
-    of.flatMap((client) => cluster.profiles.of(client)?.settings.get(key) ?? []).map(Number);
+    of.flatMap((client) => model.profiles.of(client)?.settings.get(key) ?? []).map(Number);
   const configured = configsOf(facts, GROUP, group.id, group.clusterId);
   const coordinators = coordinatorsOf(facts, group);
-  const assignor = latestAssignor(cluster, group, facts.end);
+  const assignor = latestAssignor(model, group, facts.end);
   const isOnlyDescribed = configured !== undefined && members.length + offsets.length === 0 && !facts.descriptionOf(group)?.members.length;
   const introduction = say.joined(
     ', ',
@@ -218,29 +218,29 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
 
 const namedCoordinators = lookup(
   ({ details }) => [...details.coordinators.values()],
-  ({ group, server }, { cluster }) => [groupAt(cluster, group, server)],
+  ({ group, server }, { model }) => [groupAt(model, group, server)],
 );
 
 /** A coordinator may have moved, so there can be several. */
 function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
-  const { cluster } = facts;
+  const { model } = facts;
   const servers = [
     ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
     ...offsetsAbout(facts, [group]).map((each) => ('server' in each ? each : each.origin).server),
     facts.descriptionOf(group)?.origin.server ?? [],
   ].flat();
   return [
-    ...servers.map((server) => brokerAt(cluster, server)),
-    ...namedCoordinators(facts, [group]).map(({ nodeId, server }) => brokerWithId(cluster, nodeId, server)),
+    ...servers.map((server) => brokerAt(model, server)),
+    ...namedCoordinators(facts, [group]).map(({ nodeId, server }) => brokerWithId(model, nodeId, server)),
   ];
 }
 
 /** `ConfigHelper.describeConfigs` doesn't check whether a group exists. */
 function onlyDescribedNote(facts: PageFacts, { id }: Group): Message {
-  const { cluster } = facts;
-  const others = [...cluster.configs.resources(GROUP)]
+  const { model } = facts;
+  const others = [...model.configs.resources(GROUP)]
     .map((each) => each.name)
-    .concat([...cluster.groups.members()].map(({ groupId }) => groupId));
+    .concat([...model.groups.members()].map(({ groupId }) => groupId));
   const similar = nearest(
     id,
     facts.visit(others).filter((other) => other !== id),
@@ -250,27 +250,27 @@ function onlyDescribedNote(facts: PageFacts, { id }: Group): Message {
 }
 
 const membersOfClients = lookup(
-  ({ cluster }) => [...cluster.groups.members()],
+  ({ model }) => [...model.groups.members()],
   ({ origin, latest }) => [origin.client, latest.client],
 );
 
 function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
-  const { cluster, options } = facts;
+  const { model, options } = facts;
   const { clients, hosts } = subjects;
   const flows = flowsAbout(facts, clients);
   const usages = usagesAbout(facts, clients);
   const members = membersOfClients(facts, clients);
-  const joined = unique(members, (member) => groupOfMember(cluster, member));
+  const joined = unique(members, (member) => groupOfMember(model, member));
   const commits = offsetsAbout(facts, clients);
   const groups = [...new Set([...joined, ...flows.flatMap((flow) => facts.groupsOf(flow)), ...commits.map(({ group }) => group)])];
   const failures = failuresOfClients(facts, clients);
   const topics = [...new Set([...flows, ...failures].flatMap(({ topic }) => topic ?? []))];
   const hasOneKey = unique(clients, (client) => serviceKey(client.id)).length === 1;
-  const services = hasOneKey ? byService(cluster, clients, (client) => client) : [];
-  const isDivided = services.length > 1 && isWorthFolding(cluster, clients.length, MAX_UNDIVIDED_CLIENTS);
+  const services = hasOneKey ? byService(model, clients, (client) => client) : [];
+  const isDivided = services.length > 1 && isWorthFolding(model, clients.length, MAX_UNDIVIDED_CLIENTS);
   const profiles = clients.slice(0, isDivided ? MAX_PROFILED_OF_SERVICES : MAX_PROFILED_CLIENTS).flatMap((client) => {
-    const profile = cluster.profiles.of(client);
-    return profile ? { client, row: profileRow(cluster, profile, options.packets) } : [];
+    const profile = model.profiles.of(client);
+    return profile ? { client, row: profileRow(model, profile, options.packets) } : [];
   });
   const view = {
     flows: [...indexed(flows, ({ topic }) => topic).values()].flat(),
@@ -280,7 +280,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   const where = hosts.length > 2 ? say.counted(hosts.length, 'host') : say.listed(hosts.map(say.host));
   const server = usages[0]?.origin.server;
   const introduction = say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages));
-  const isAtCapturePoint = capturedBroker(cluster) !== null && hosts.every((host) => onlyBrokerOf(cluster, { host }) === null);
+  const isAtCapturePoint = capturedBroker(model) !== null && hosts.every((host) => onlyBrokerOf(model, { host }) === null);
   const work = [
     flows.length + members.length > 0 && settingSection(facts, profiles),
     flows.length === 0 && withoutFlows(usages),
@@ -296,7 +296,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
     introduction,
     caveats: sentences([...(isAtCapturePoint ? [] : clusterCaveats(facts, usages)), damageCaveat(usages), ...guessedNameCaveats(flows)]),
     sections: [
-      ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(cluster, server) : null),
+      ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(model, server) : null),
       ...(isDivided ? [serviceSection(facts, services)] : []),
       activitySection(facts, profiles, clients.length - profiles.length, isDivided && !facts.isFull),
       ...work.filter((section) => section !== false),
@@ -308,12 +308,12 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   };
 }
 
-function clientTitle({ cluster }: PageFacts, clients: Subjects['clients'], where: Message): Message {
+function clientTitle({ model }: PageFacts, clients: Subjects['clients'], where: Message): Message {
   const [first, ...others] = clients;
   if (!first?.id || others.some(({ id }) => serviceKey(id) !== serviceKey(first.id))) return message`host ${where}`;
   return others.every(({ id }) => id === first.id)
     ? message`client ${say.clientId(first.id)} on ${where}`
-    : message`clients ${serviceName([first, ...others], knownIds(cluster))}`;
+    : message`clients ${serviceName([first, ...others], knownIds(model))}`;
 }
 
 function withoutFlows(usages: PageFacts['usages']): Section {
@@ -330,15 +330,15 @@ function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
 
 const serverUsagesAt = lookup(
   ({ serverUsages }) => serverUsages,
-  ({ origin }, { cluster }) => [brokerAt(cluster, origin.server)],
+  ({ origin }, { model }) => [brokerAt(model, origin.server)],
 );
 
 function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
-  const { cluster } = facts;
+  const { model } = facts;
   const { nodeId, clusterId } = broker;
   const usages = usagesAbout(facts, [broker]);
   const clients = unique(usages, ({ origin }) => origin.client);
-  const described = nodeId?.toString() ?? broker.servers.flatMap((server) => cluster.configs.ofBrokerAt(server)?.name ?? [])[0];
+  const described = nodeId?.toString() ?? broker.servers.flatMap((server) => model.configs.ofBrokerAt(server)?.name ?? [])[0];
   const [configs, loggers] = [BROKER, BROKER_LOGGER].map((type) =>
     described === undefined ? undefined : configsOf(facts, type, described, clusterId),
   );

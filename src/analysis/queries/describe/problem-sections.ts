@@ -16,8 +16,8 @@ import { outcomeSentence } from '../../findings/wording/recoveries.ts';
 import { onlyCapturedSide } from '../../inference/coverage.ts';
 import { missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { reportedErrors, routineFailures } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
+import type { Model } from '../../model/model.ts';
 import { type Found, foldedFindings } from '../findings.ts';
 import { leaderChangeCoverage, otherFailures } from '../other-failures.ts';
 import { failedAttempts, tlsAlerts } from './attempt-events.ts';
@@ -117,16 +117,14 @@ const failuresAbout = lookup(({ failures }) => failures, keysOfFailure);
 const serverFailuresAbout = lookup(({ failuresByServer }) => failuresByServer, keysOfFailure);
 
 /** Whether each error that has a finding is harmful. */
-const harmOfReported = oncePerCapture(
-  ({ cluster }) => new Map(reportedErrors(cluster).map(({ failure, isHarmful }) => [failure, isHarmful])),
-);
+const harmOfReported = oncePerCapture(({ model }) => new Map(reportedErrors(model).map(({ failure, isHarmful }) => [failure, isHarmful])));
 
 /** `findings` is the section above it. */
 export function errorSection(facts: PageFacts, subjects: Subjects, findings: Section): Section {
   const reported = harmOfReported(facts);
   const own = (subjects.brokers.length > 0 ? serverFailuresAbout : failuresAbout)(facts, keysOf(subjects));
-  const isOfLeaderChange = leaderChangeCoverage(facts.cluster, findingsAbout(facts, subjects));
-  const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.cluster).has(episode);
+  const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
+  const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.model).has(episode);
   const isShown = (part: FailurePart) => reported.has(part.episode) || !(isRoutine(part) || isOfLeaderChange(part.episode));
   const kinds = grouped(own.filter(isShown), ({ code, origin, details: { login, message: text } }) => [
     code,
@@ -148,7 +146,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects, findings: Sec
     ...[shrunkListings, closeEvents, failedAttempts, tlsAlerts, overdueRequests].flatMap((eventsOf) => eventsOf(facts, subjects)),
   ];
   const title = 'Errors and closed connections';
-  if (events.length === 0 && onlyCapturedSide(facts.cluster) === 'requests')
+  if (events.length === 0 && onlyCapturedSide(facts.model) === 'requests')
     return { title: 'Errors', note: plain('unknown, since the capture has no responses') };
   // The model keeps no failure for an error that is a normal step of the protocol.
   if (events.length + routine.length === 0) return { title, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
@@ -186,7 +184,7 @@ function throttleSentence(subjects: Subjects, failures: NonEmpty<Failure>): Mess
 }
 
 /** `MESSAGE_TOO_LARGE for Produce v13 of topic "a": 30 responses from broker 1 to client "b"`, without the page's own subject. */
-function errorHeadline(cluster: Cluster, subjects: Subjects, failures: NonEmpty<Failure>): Message {
+function errorHeadline(model: Model, subjects: Subjects, failures: NonEmpty<Failure>): Message {
   const [{ code, origin, details }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
   const others = failures.flatMap(({ topic, resource }) => (!topic && resource ? [say.resource(resource.typeName, resource.name)] : []));
@@ -198,7 +196,7 @@ function errorHeadline(cluster: Cluster, subjects: Subjects, failures: NonEmpty<
     resources.length > 0 && message`of ${say.listed(resources)}`,
   );
   const responses = say.counted(countResponses(failures), 'response');
-  const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(cluster, failures))}`;
+  const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(model, failures))}`;
   return message`${say.error(code)} for ${request}: ${responses}${senders}${recipients(subjects, failures)}`;
 }
 
@@ -211,23 +209,23 @@ function refusedRecordsSentence(failures: NonEmpty<Failure>): Message | false {
     : message`they refused ${say.counted(records, 'record')}, including any retries`;
 }
 
-function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
+function errorSentences({ model, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
   const [first] = failures;
   const { details } = first;
-  const [acl, refusal] = [missingAcl(cluster, first), refusalOf(cluster, first)];
+  const [acl, refusal] = [missingAcl(model, first), refusalOf(model, first)];
   const [request, ...requests] = unique(failures, (failure) => log.requests.failed.get(failure.origin.first)).filter(
     (each) => each !== undefined,
   );
   const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
   const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
-  const [explanation, hint] = [refusal && explainRefusal(cluster, refusal), hintOf(cluster, first, spanOf(failures).last)];
+  const [explanation, hint] = [refusal && explainRefusal(model, refusal), hintOf(model, first, spanOf(failures).last)];
   const probableCause = explanation?.probableCause || hint?.probableCause;
   const batchSizes = batchSizeSentence(failures);
   return [
-    errorHeadline(cluster, subjects, failures),
+    errorHeadline(model, subjects, failures),
     refusedRecordsSentence(failures),
     messages.length > 0 && message`the broker said ${say.listed(messages)}`,
-    ...loginSentences(cluster, first),
+    ...loginSentences(model, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
     acl && furtherAclSentence(first.origin.apiKey, acl),
@@ -235,13 +233,13 @@ function errorSentences({ cluster, details: log, end }: PageFacts, subjects: Sub
     hint?.sentence,
     probableCause && message`probably ${probableCause}`,
     batchSizes,
-    ...errorConfigSentences(cluster, failures),
-    ...(request && batchSizes === null ? contextOf(cluster, [request, ...requests], 'errors') : []),
-    outcomeSentence(cluster, failures, end),
+    ...errorConfigSentences(model, failures),
+    ...(request && batchSizes === null ? contextOf(model, [request, ...requests], 'errors') : []),
+    outcomeSentence(model, failures, end),
   ];
 }
 
-function loginSentences({ logins }: Cluster, { details: { login, hasOtherNonce } }: Failure): Sentences {
+function loginSentences({ logins }: Model, { details: { login, hasOtherNonce } }: Failure): Sentences {
   if (!login?.mechanism) return [];
   const accepted = [...logins.all()].find(({ user }) => user !== null && user === login.user);
   const software = accepted?.software ? message` (${say.quoted(`${accepted.software.name} ${accepted.software.version}`)})` : [];

@@ -25,9 +25,9 @@ export interface Profiled {
 }
 
 /** The clients' software, principals and SASL mechanisms. */
-export function identityOf({ cluster }: PageFacts, profiles: readonly Profiled[]): Message[] {
+export function identityOf({ model }: PageFacts, profiles: readonly Profiled[]): Message[] {
   const software = profiles.flatMap(({ row }) => row.software ?? []).map((each) => plain(`${each.name} ${each.version}`));
-  const principals = profiles.flatMap(({ client }) => cluster.profiles.of(client)?.principals ?? []).map(loginOf);
+  const principals = profiles.flatMap(({ client }) => model.profiles.of(client)?.principals ?? []).map(loginOf);
   const mechanisms = profiles.map(({ row }) => messageOf(row.configs, 'sasl.mechanism')).filter((each) => each !== null);
   const logins = principals.length === 0 && profiles.length > 0 ? [plain('principal not seen')] : principals;
   return [software, logins, mechanisms].filter(({ length }) => length > 0).map(say.listed);
@@ -111,10 +111,10 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
 
 /** The model knows who described a resource by client id only. */
 function describedSentence(facts: PageFacts, clients: readonly Client[]): Message | false {
-  const { cluster } = facts;
-  if (!clients.some((client) => cluster.profiles.of(client)?.requests.get(DESCRIBE_CONFIGS))) return false;
+  const { model } = facts;
+  if (!clients.some((client) => model.profiles.of(client)?.requests.get(DESCRIBE_CONFIGS))) return false;
   const isOwn = ({ clientId, otherClients }: ResourceDescription) => clients.some(({ id }) => id === clientId || otherClients?.has(id));
-  const described = facts.visit([...cluster.configs.resources()]).filter(({ descriptions }) => descriptions.some(isOwn));
+  const described = facts.visit([...model.configs.resources()]).filter(({ descriptions }) => descriptions.some(isOwn));
   return described.length > 0 && message`described the configs of ${resourcesMessage(described.map((resource) => ({ resource })))}`;
 }
 

@@ -43,11 +43,11 @@ export const readingsOf = oncePerCapture((facts): ((flow: Flow) => Reading[]) =>
 });
 
 /** `all` has an entry for the topic's name, for its id, or both. */
-function fetchReading({ cluster }: PageFacts, partition: Partition, all: readonly SeenOffsets[]): Reading {
+function fetchReading({ model }: PageFacts, partition: Partition, all: readonly SeenOffsets[]): Reading {
   const began = earliest(all);
   const isTold = (kind: OffsetKind) =>
     all.some(({ told }) => began && told[kind]?.offset === began.offset && !isAfter(told[kind].origin.last, began.origin.first));
-  const wasReading = all.some((each) => each.hasFetchedBefore) || (began && connectionOf(cluster, began.origin)?.attempts === 0);
+  const wasReading = all.some((each) => each.hasFetchedBefore) || (began && connectionOf(model, began.origin)?.attempts === 0);
   return {
     partition,
     began: began && { ...began, reason: OFFSET_KINDS.find(isTold) ?? (wasReading ? 'already reading' : null) },

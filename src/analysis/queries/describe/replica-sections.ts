@@ -26,7 +26,7 @@ function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) 
   };
   const roundTripOf = (replicas: readonly Replica[]) => {
     const [fetch] = replicas.flatMap((replica) => replica.fetch ?? []);
-    return fetch && paths(facts.cluster).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
+    return fetch && paths(facts.model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
   };
   return [
     quantityColumn(facts, 'lag', lagOf),
@@ -59,7 +59,7 @@ const replicatedPartitions = lookup(
 );
 
 export const leaderMovesOfTopics = lookup(
-  ({ cluster, scope }) => leaderMoves(cluster).filter(({ first }) => scope.overlaps(first)),
+  ({ model, scope }) => leaderMoves(model).filter(({ first }) => scope.overlaps(first)),
   ({ partition }) => [partition.topic],
 );
 

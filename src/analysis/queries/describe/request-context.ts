@@ -3,8 +3,8 @@ import { type Message, message } from '../../../contract/message.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { SentRequest } from '../../model/details/request-log.ts';
+import type { Model } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import { range } from './table.ts';
 
@@ -26,8 +26,8 @@ export function requestName({ call, declared }: SentRequest): Message {
 }
 
 /** `requests` are of one API. */
-export function contextOf(cluster: Cluster, requests: NonEmpty<SentRequest>, before: 'errors' | 'closes'): Sentences {
-  return [sizeSentence(requests, before), silenceSentence(requests), versionSentence(cluster, requests[0])];
+export function contextOf(model: Model, requests: NonEmpty<SentRequest>, before: 'errors' | 'closes'): Sentences {
+  return [sizeSentence(requests, before), silenceSentence(requests), versionSentence(model, requests[0])];
 }
 
 /** Before errors, `requests` are only the first of each episode, so they are compared with the requests that got no error. */
@@ -59,7 +59,7 @@ function silenceSentence(requests: NonEmpty<SentRequest>): Message | false {
   return say.joined('; ', message`the connection had been silent for ${range(silences, say.duration)} before`, usual);
 }
 
-function versionSentence({ servers }: Cluster, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | false {
+function versionSentence({ servers }: Model, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | false {
   const { offer } = servers.of(usage.origin.server);
   const offered = offer?.versions.get(apiKey);
   if (offer === null || (offered && apiVersion >= offered.min && apiVersion <= offered.max)) return false;

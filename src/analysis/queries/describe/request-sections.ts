@@ -10,9 +10,9 @@ import * as say from '../../findings/say.ts';
 import { byService, serviceCell } from '../../findings/services.ts';
 import { overdueOrigins } from '../../inference/brokers/waits.ts';
 import { type ApiCounts, apiOutweighingRecords } from '../../inference/requests/main-api.ts';
-import { derived } from '../../model/cluster.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
+import { derived } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import { missingResponses } from '../../model/requests.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
@@ -88,11 +88,11 @@ function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
   };
 }
 
-const overdueByClient = derived((cluster) => indexed(overdueOrigins(cluster), ({ client }) => client));
+const overdueByClient = derived((model) => indexed(overdueOrigins(model), ({ client }) => client));
 
 /** The overdue requests with the client, server and API of this one. */
-function overdueCount({ cluster, scope }: PageFacts, { client, server, apiKey }: Origin): number {
-  const own = overdueByClient(cluster).get(client) ?? [];
+function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: Origin): number {
+  const own = overdueByClient(model).get(client) ?? [];
   return own.filter((each) => each.server === server && each.apiKey === apiKey && scope.overlaps(each.first)).length;
 }
 
@@ -163,18 +163,18 @@ function hostsCell(clients: NonEmpty<Client>): Message {
 }
 
 /** Each client by itself, or each service if the clients don't fit the table. An instance with another main API keeps its own row. */
-function clientsOrServices({ cluster, style }: PageFacts, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]) {
+function clientsOrServices({ model, style }: PageFacts, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]) {
   const single = (client: Client) => ({
     clients: [client] as NonEmpty<Client>,
     cell: () => (client.id ? name('client', client.id) : plain('(no id)')),
   });
   if (clients.length <= style.maxRows) return clients.map(single);
   return grouped(clients, (client) => [outweighingApi(usagesOf(client))])
-    .flatMap((alike) => byService(cluster, alike, (client) => client))
+    .flatMap((alike) => byService(model, alike, (client) => client))
     .map((service) =>
       service.clients.length === 1
         ? single(service.clients[0])
-        : { clients: service.clients, cell: () => serviceCell(cluster, { clients: service.clients, name: service.id }) },
+        : { clients: service.clients, cell: () => serviceCell(model, { clients: service.clients, name: service.id }) },
     );
 }
 
@@ -223,7 +223,7 @@ export function busiestClient(usages: readonly ApiUsage[]): Client[] {
 
 /** How a client's requests are spread over the brokers; left out for one broker without a rack. */
 export function destinationSection(facts: PageFacts, usages: readonly ApiUsage[]): Section {
-  const byBroker = indexed(usages, ({ origin }) => brokerAt(facts.cluster, origin.server));
+  const byBroker = indexed(usages, ({ origin }) => brokerAt(facts.model, origin.server));
   const rows = Array.from(byBroker, ([broker, own]) => ({ broker, own, rack: facts.brokers.rackOf(broker) }));
   const isShown = rows.length > 1 || (facts.brokers.members.length > 1 && rows.some(({ rack }) => rack !== null));
   return table(

@@ -56,7 +56,7 @@ export function chosenSubjects(facts: PageFacts, choice: SubjectChoice): Subject
     isAll || choice.asksFor(type)
       ? [...new Set(all(facts))].filter((each) => isAll || namesOf(each).some((name) => name !== null && choice.hasResource(type, name)))
       : [];
-  const profiled = Array.from(facts.cluster.profiles.all(), ({ client }) => client);
+  const profiled = Array.from(facts.model.profiles.all(), ({ client }) => client);
   const clients = [...new Set([...facts.usages.map(({ origin }) => origin.client), ...(facts.scope.filter ? [] : profiled)])].filter(
     (client) => isAll || choice.hasClient(client),
   );
@@ -71,23 +71,23 @@ export function chosenSubjects(facts: PageFacts, choice: SubjectChoice): Subject
   };
 }
 
-function allTopics({ cluster, listedTopics, flows, offsets, failures }: PageFacts): Topic[] {
+function allTopics({ model, listedTopics, flows, offsets, failures }: PageFacts): Topic[] {
   return [
     ...[...flows, ...offsets, ...failures].flatMap(({ topic }) => topic ?? []),
-    ...Array.from(cluster.configs.inEachCluster(TOPIC), ({ resource, server }) => topicAt(cluster, resource.name, server)),
+    ...Array.from(model.configs.inEachCluster(TOPIC), ({ resource, server }) => topicAt(model, resource.name, server)),
     ...listedTopics.keys(),
-    ...operationsOf(cluster).flatMap((operation) => ('topic' in operation ? operation.topic : [])),
+    ...operationsOf(model).flatMap((operation) => ('topic' in operation ? operation.topic : [])),
   ];
 }
 
-function allGroups({ cluster, details, flows, offsets, failures }: PageFacts): Group[] {
+function allGroups({ model, details, flows, offsets, failures }: PageFacts): Group[] {
   return [
-    ...memberships(cluster).keys(),
-    ...[...descriptions(cluster)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
+    ...memberships(model).keys(),
+    ...[...descriptions(model)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
     ...[...flows, ...offsets, ...failures].flatMap(({ group }) => group ?? []),
-    ...Array.from(cluster.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
-    ...Array.from(details.partitions.uncommitted.values(), ({ group, origin }) => groupAt(cluster, group, origin.server)),
-    ...operationsOf(cluster).flatMap((operation) => ('group' in operation ? operation.group : [])),
+    ...Array.from(model.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(model, resource.name, server)),
+    ...Array.from(details.partitions.uncommitted.values(), ({ group, origin }) => groupAt(model, group, origin.server)),
+    ...operationsOf(model).flatMap((operation) => ('group' in operation ? operation.group : [])),
   ];
 }
 
@@ -97,13 +97,13 @@ export function unidentifiedBrokers(facts: PageFacts): Broker[] {
   return brokers.every(({ nodeId }) => nodeId === null) ? brokers : [];
 }
 
-function allBrokers({ cluster, brokers, serverUsages, connections }: PageFacts): Broker[] {
-  const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(cluster, server));
-  const described = [...cluster.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
+function allBrokers({ model, brokers, serverUsages, connections }: PageFacts): Broker[] {
+  const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(model, server));
+  const described = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const all = [
-    ...[...unique(serverUsages, ({ origin }) => origin.server), ...tried].map((server) => brokerAt(cluster, server)),
+    ...[...unique(serverUsages, ({ origin }) => origin.server), ...tried].map((server) => brokerAt(model, server)),
     ...brokers.members,
-    ...described.map(({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
+    ...described.map(({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
   ];
   return all.sort((one, other) => (one.nodeId ?? Number.MAX_SAFE_INTEGER) - (other.nodeId ?? Number.MAX_SAFE_INTEGER));
 }

@@ -38,7 +38,7 @@ export function growthOf(facts: PageFacts, partition: Partition): number {
 
 /** Returns a lookup of the records that were appended to a partition, as far as responses confirm that. `flows` are those of its topic. */
 function writtenCounter(facts: PageFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
-  const traffic = logsOf(facts.cluster, facts.scope.filteredCounts.volumes.traffic);
+  const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
   const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
   const hasMarkers = hasTransactions(topic);
   return (partition) => {
@@ -49,22 +49,22 @@ function writtenCounter(facts: PageFacts, topic: Topic, flows: readonly Flow[]):
 }
 
 const diskSizesOfTopics = lookup(
-  ({ cluster, details }) => Array.from(details.partitions.diskSizes.values(), (each) => inPartition(cluster, each)),
+  ({ model, details }) => Array.from(details.partitions.diskSizes.values(), (each) => inPartition(model, each)),
   ({ topic }) => [topic],
 );
 
 const partitionsWithTraffic = lookup(
-  ({ cluster, scope }) => [...logsOf(cluster, scope.filteredCounts.volumes.traffic).keys()],
+  ({ model, scope }) => [...logsOf(model, scope.filteredCounts.volumes.traffic).keys()],
   ({ topic }) => [topic.likely],
 );
 
 /** Partitions that differ in nothing but their index share a row. */
 export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Section {
-  const { cluster, scope, leaders } = facts;
+  const { model, scope, leaders } = facts;
   const sizes = diskSizesOfTopics(facts, [topic]);
   const replicaSizes = indexed(sizes, ({ partition }) => partition);
   const diskBytes = (partition: Partition) => maxOf(replicaSizes.get(partition) ?? [], ({ bytes }) => bytes);
-  const traffic = logsOf(cluster, scope.filteredCounts.volumes.traffic);
+  const traffic = logsOf(model, scope.filteredCounts.volumes.traffic);
   const withTraffic = partitionsWithTraffic(facts, [topic.likely]).map(({ index }) => topic.partition(index));
   const partitions = [...new Set([...partitionsOf(facts, topic), ...withTraffic, ...replicaSizes.keys()])].sort(
     (one, other) => one.index - other.index,
@@ -149,12 +149,12 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
 
 /** How old the states in the table are, and what is unusual about them. */
 function stateSentences(facts: PageFacts, topic: Topic, partitions: readonly Partition[]): Sentences {
-  const { cluster, leaders } = facts;
+  const { model, leaders } = facts;
   const states = partitions.map((partition) => ({ partition, ...leaders.members(partition) }));
   const displaced = states.filter(({ leader, replicas }) => leader !== null && leader >= 0 && replicas !== null && replicas[0] !== leader);
   const times = states.flatMap(({ replicas, stateTime }) => (replicas?.length !== 1 && stateTime ? stateTime : [])).sort();
   const [oldest, newest = oldest] = [times[0], times.at(-1)].map((time) => (time ? parseIsoTime(time) : undefined));
-  const deletion = operationsOnTopic(cluster, topic, 'topic-deleted').findLast(({ origin }) => facts.hasHappened(origin.first));
+  const deletion = operationsOnTopic(model, topic, 'topic-deleted').findLast(({ origin }) => facts.hasHappened(origin.first));
   return [
     oldest && message`the replicas and ISRs are as of ${facts.when(oldest, newest)}`,
     displaced.length > 0 &&
@@ -195,9 +195,9 @@ export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Fl
 }
 
 /** The counts over the records that were written, or else over those that were read. */
-function tallyOf({ cluster, details }: PageFacts, topic: Topic): RecordTally | undefined {
+function tallyOf({ model, details }: PageFacts, topic: Topic): RecordTally | undefined {
   const tallies = [...details.records.tallies.values()].filter(
-    (each) => topicAt(cluster, each.topic, each.server) === topic && each.records > 0,
+    (each) => topicAt(model, each.topic, each.server) === topic && each.records > 0,
   );
   return tallies.find(({ source }) => source === 'written') ?? tallies[0];
 }

@@ -1,7 +1,7 @@
 import { MAX_SECONDS } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { AXIS_INTERVALS } from '../../model/activity.ts';
-import type { CaptureState } from '../../model/cluster.ts';
+import type { CaptureState } from '../../model/model.ts';
 import type { Counter } from '../../model/series.ts';
 
 /** Rates over less than a second are noisy, so only a capture of at most this many seconds gets finer intervals. */

@@ -16,7 +16,7 @@ const outageTexts: Readonly<Record<Outage['kind'], string>> = { shutdown: 'shut 
 /** Each broker with all its listeners. A controller's listener is included only if a problem names it, or if there are no brokers. */
 function brokersOf(context: OverviewContext, { servers }: Activity) {
   // Listeners that failed together count as one broker, even if no message shows that they have the same node id.
-  const failed = new Map(outages(context.cluster).flatMap((outage) => outage.servers.map((server) => [server, outage])));
+  const failed = new Map(outages(context.model).flatMap((outage) => outage.servers.map((server) => [server, outage])));
   const labelOf = (server: Server) => context.broker(failed.get(server)?.seenAt ?? server, failed.get(server)?.nodeId);
   const all = Array.from(servers, ([server, series]) => ({
     ...series,
@@ -47,7 +47,7 @@ export function brokerLanes(context: OverviewContext, activity: Activity): Lane[
   const edges = context.axis.millis;
   if (edges.length === 0) return [];
   const [first, last] = [edges[0] as number, edges.at(-1) as number];
-  const downs = outages(context.cluster).map((outage) => ({
+  const downs = outages(context.model).map((outage) => ({
     ...context.broker(outage.seenAt, outage.nodeId),
     bands: [band('down', outageTexts[outage.kind], millisOf(outage.first) ?? first, millisOf(outage.back) ?? last)],
   }));

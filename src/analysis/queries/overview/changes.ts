@@ -51,11 +51,11 @@ function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
  * Config changes and other admin operations, in order of time. If there are too many, harmful ones and those cited by findings are kept.
  */
 export function marksOf(context: OverviewContext, findings: readonly OverviewFinding[]): Mark[] {
-  const { scope, cluster } = context;
-  const operations = adminOperations(context.cluster).filter(({ origin }) => scope.hasRequest(origin));
+  const { scope, model } = context;
+  const operations = adminOperations(context.model).filter(({ origin }) => scope.hasRequest(origin));
   const own = chosenChanges(scope).filter(isShownSeparately);
   const effective = own.filter(({ effect }) => effect !== 'none');
-  const harmful = new Set(effective.filter((change) => change.effect === 'not-applied' || isHarmful(change, cluster)));
+  const harmful = new Set(effective.filter((change) => change.effect === 'not-applied' || isHarmful(change, model)));
   const identity = (change: ConfigChange) => {
     const { at, resource, key, from, to } = change;
     const isFolded = isBlindDelete(change) && !harmful.has(change);
@@ -76,14 +76,14 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
   const problems = new Set(findings.flatMap(({ severity, at }) => (severity === 'problem' ? [at?.number] : [])));
   const events: Event[] = [
     ...grouped(effective, identity).map((alike) => eventOf(alike, changeMessage)),
-    ...repeatsAmong(own, cluster).map((repeats) => eventOf(repeats, repeatsAction)),
+    ...repeatsAmong(own, model).map((repeats) => eventOf(repeats, repeatsAction)),
     ...grouped(operations, ({ origin, kind }) => [origin.first.capture, origin.first.number, kind]).map((alike) => ({
       at: alike[0].origin.first,
       by: alike[0].origin,
       isHarmful: problems.has(alike[0].origin.first.number),
       message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
     })),
-    ...alikeIncreases(unrequestedIncreases(cluster).filter(({ to }) => scope.hasPacket(to.origin.first))).map((alike) => ({
+    ...alikeIncreases(unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.origin.first))).map((alike) => ({
       at: alike[0].to.origin.last,
       by: null,
       isHarmful: false,
@@ -115,7 +115,7 @@ function senderName(context: OverviewContext, by: Origin): LinkedText {
   const { id, host, nodeId } = by.client;
   const linkTo = ({ name, subject }: Label) => [[name, subject] as const];
   if (nodeId !== null) return linkTo(context.broker(by.server, nodeId));
-  const broker = /^\d+$/.test(id ?? '') ? brokerWithId(context.cluster, Number(id), by.server) : undefined;
+  const broker = /^\d+$/.test(id ?? '') ? brokerWithId(context.model, Number(id), by.server) : undefined;
   return broker?.servers.some((server) => server.host === host) ? linkTo(context.brokerLabel(broker)) : context.linked(say.actor(by));
 }
 
@@ -131,11 +131,11 @@ function resultOf(alike: Changes): Message {
 
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
 export function configLanes(context: OverviewContext): Lane[] {
-  const { cluster, axis } = context;
+  const { model, axis } = context;
   if (axis.edges.length === 0) return [];
   const hasEffect = (change: ConfigChange) => change.op !== 'CREATE' && mayHaveEffect(change);
-  const histories = grouped(cluster.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
-    cluster.configs.history.servers.clusterOf(server),
+  const histories = grouped(model.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
+    model.configs.history.servers.clusterOf(server),
     resource.type,
     resource.name,
     key,
@@ -145,18 +145,18 @@ export function configLanes(context: OverviewContext): Lane[] {
   const chosen = new Set(chosenChanges(context.scope));
   const lanes = grouped(
     histories.filter((steps) =>
-      steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, cluster))),
+      steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, model))),
     ),
-    (steps) => [clusterIdOf(cluster, steps[0].server), steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
+    (steps) => [clusterIdOf(model, steps[0].server), steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
   ).map((alike) => {
     const [{ key, resource, by, server }] = alike[0];
-    const hasProblem = resource.type === TOPIC && context.isFeatured(context.topicLabel(topicAt(cluster, resource.name, server)).subject);
+    const hasProblem = resource.type === TOPIC && context.isFeatured(context.topicLabel(topicAt(model, resource.name, server)).subject);
     return { alike, subject: `config ${context.text(plain(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
   });
   return context.take(context.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
     const [steps] = alike;
     const [{ key, broker, server }] = steps;
-    const where = broker === null ? context.ofCluster(clusterIdOf(cluster, server)) : `, on ${context.broker(server).name}`;
+    const where = broker === null ? context.ofCluster(clusterIdOf(model, server)) : `, on ${context.broker(server).name}`;
     const detail = `${context.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
     return { name: context.text(plain(key)), detail, subject, bands: bandsOf(context, steps) };
   });
@@ -170,7 +170,7 @@ function startOf({ at, by, inherited }: ConfigChange): number | null {
 function bandsOf(context: OverviewContext, steps: Changes): Band[] {
   const edges = context.axis.millis;
   const [{ key, from: original, resource, at, server }] = steps;
-  const { writes = [] } = context.cluster.configs.get(resource.type, resource.name, server) ?? {};
+  const { writes = [] } = context.model.configs.get(resource.type, resource.name, server) ?? {};
   const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.first));
   const isSecret = steps.some((step) => step.isSecret);
   const state = (config: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {

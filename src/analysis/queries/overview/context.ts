@@ -1,5 +1,5 @@
 import type { Chart, SubjectKey, Values } from '../../../contract/overview.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { TrafficQuery } from '../traffic.ts';
 import type { Axis } from './axis.ts';
@@ -30,8 +30,8 @@ export class OverviewContext extends Labels {
   /** The subjects of problems, each with a rank that follows the order of the first problem that names it. */
   readonly #featured = new Map<SubjectKey, number>();
 
-  constructor(cluster: Cluster, axis: Axis, { scope, show }: OverviewOptions) {
-    super(cluster, show);
+  constructor(model: Model, axis: Axis, { scope, show }: OverviewOptions) {
+    super(model, show);
     this.traffic = new TrafficQuery(scope).chosen;
     this.scope = scope;
     this.axis = axis;

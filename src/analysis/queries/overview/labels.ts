@@ -5,7 +5,7 @@ import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 export type Label = Pick<Series, 'name' | 'subject'>;
 
@@ -17,11 +17,11 @@ const LONGEST_VALUE = 256;
 
 /** Formats the names and sentences of a report. */
 export class Labels {
-  readonly cluster: Cluster;
+  readonly model: Model;
   readonly #show: ShowMessage;
 
-  constructor(cluster: Cluster, show: ShowMessage) {
-    this.cluster = cluster;
+  constructor(model: Model, show: ShowMessage) {
+    this.model = model;
     this.#show = show;
   }
 
@@ -77,7 +77,7 @@ export class Labels {
 
   /** The label of the broker at `server`, or with `nodeId` of that node in the same cluster. */
   broker(server: Server, nodeId: number | null = null): Label {
-    return this.brokerLabel(nodeId === null ? brokerAt(this.cluster, server) : brokerWithId(this.cluster, nodeId, server));
+    return this.brokerLabel(nodeId === null ? brokerAt(this.model, server) : brokerWithId(this.model, nodeId, server));
   }
 
   brokerLabel(broker: Broker): Label {

@@ -27,14 +27,14 @@ export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subj
   if (start === undefined || end === undefined) return [];
   const chosen = new Set(chosenPaths(context.scope));
   const ground = band('up', 'no fault seen', start, end);
-  const faults = pathFaults(context.cluster)
+  const faults = pathFaults(context.model)
     .toSorted((one, other) => faultKinds.indexOf(one.kind) - faultKinds.indexOf(other.kind))
     .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultText(fault), isHarmful: harmful.has(fault) })));
-  const silences = serverSilences(context.cluster)
+  const silences = serverSilences(context.model)
     .flat()
-    .map((stall) => ({ ...stall, path: paths(context.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
+    .map((stall) => ({ ...stall, path: paths(context.model).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
   // A path's round trip is its shortest, so a long one held for the whole capture.
-  const followers = slowFollowers(context.cluster)
+  const followers = slowFollowers(context.model)
     .filter(hasSlowNetwork)
     .map((each) => ({ path: each.path, first: null, millis: end - start, text: followerText(each), isHarmful: harmful.has(each.broker) }));
   const layers = [...faults, ...silences, ...followers].flatMap(({ path, first, millis, text, isHarmful }) => {

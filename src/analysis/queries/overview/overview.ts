@@ -13,7 +13,7 @@ import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import { pathFaults } from '../../inference/network/path-faults.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Counter } from '../../model/series.ts';
 import { shareSection } from '../describe/share-section.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
@@ -30,9 +30,9 @@ import { bytesChart, networkLanes } from './network.ts';
 import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
 
 /** What the page of `report` shows. */
-export function overviewOf(cluster: Cluster, activity: Activity, options: OverviewOptions): Overview {
+export function overviewOf(model: Model, activity: Activity, options: OverviewOptions): Overview {
   // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
-  const context = new OverviewContext(cluster, new Axis(options.scope.span), options);
+  const context = new OverviewContext(model, new Axis(options.scope.span), options);
   const packets = new PacketNames(options.captures);
   const found = findingsIn(options.scope, packets);
   const findings = findingsOf(context, foldedFindings(found, options.scope, packets));
@@ -40,9 +40,9 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
   for (const { severity, causedBy, subjects } of findings) if (severity === 'problem' || causedBy !== null) context.feature(subjects);
   const throughput = throughputChart(context);
   const describes = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
-  const showsBytes = pathFaults(cluster).length > 0 || Boolean(cluster.capture.record?.connections.tls);
+  const showsBytes = pathFaults(model).length > 0 || Boolean(model.capture.record?.connections.tls);
   return {
-    capturedAt: capturePoint(cluster),
+    capturedAt: capturePoint(model),
     edges: context.axis.millis,
     findings,
     failures: context.take(otherFailures(options.scope, found), MAX_PAGE_ROWS, 'failure').map((each) => failureOf(context, each)),

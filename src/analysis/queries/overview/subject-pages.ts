@@ -10,7 +10,7 @@ import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { tcpConnections } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { knownIds } from '../../findings/services.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
@@ -81,22 +81,22 @@ function tabledSubjects({ topics, clients, brokers }: Overview): SubjectKey[] {
 }
 
 const reachedServers = derived(
-  (cluster) => new Set(tcpConnections(cluster).flatMap(({ server, answer }) => (answer === 'accepted' ? server : []))),
+  (model) => new Set(tcpConnections(model).flatMap(({ server, answer }) => (answer === 'accepted' ? server : []))),
 );
 
 /** An address that accepted no connection and that no broker is known to advertise may be a stale bootstrap address. */
-function serverLabel({ cluster }: PageFacts, labels: Labels, broker: Broker): Label {
+function serverLabel({ model }: PageFacts, labels: Labels, broker: Broker): Label {
   const { name, subject } = labels.brokerLabel(broker);
-  const wasReached = broker.servers.some((server) => reachedServers(cluster).has(server) || cluster.servers.states.has(server));
+  const wasReached = broker.servers.some((server) => reachedServers(model).has(server) || model.servers.states.has(server));
   return { name: broker.nodeId === null && !wasReached ? `${name} (unreachable, not a known broker)` : name, subject };
 }
 
 /** The pattern of each client id that has others of its service beside it. */
-function serviceNames(cluster: Cluster, labels: Labels, clients: readonly Client[]): Map<string | null, string> {
+function serviceNames(model: Model, labels: Labels, clients: readonly Client[]): Map<string | null, string> {
   const services = byServiceKey(clients, ({ id }) => id).filter((same) => same.some(({ id }) => id !== same[0].id));
   return new Map(
     services.flatMap((same) => {
-      const pattern = labels.text(serviceId(same, knownIds(cluster)));
+      const pattern = labels.text(serviceId(same, knownIds(model)));
       return same.map(({ id }) => [id, pattern] as const);
     }),
   );
@@ -104,8 +104,8 @@ function serviceNames(cluster: Cluster, labels: Labels, clients: readonly Client
 
 /** A host has a page if it has clients without an id, or if a finding names it. */
 function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
-  const { cluster, flows, usages } = facts;
-  const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(cluster));
+  const { model, flows, usages } = facts;
+  const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(model));
   const byHost = indexed(clients, ({ host }) => host);
   const hasPage = (host: string) => byHost.get(host)?.some(({ id }) => !id) || featured.has(labels.label('host', host).subject);
   const hosts = unique([...clients, ...facts.connections], ({ host }) => host).filter(hasPage);
@@ -114,9 +114,9 @@ function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySe
     for (const subject of subjects) weights.set(subject, (weights.get(subject) ?? 0) + weight);
   };
   for (const flow of flows) weigh([flow.topic, ...facts.groupsOf(flow)], flow.bytes);
-  for (const { origin, requests } of usages) weigh([origin.client, brokerAt(cluster, origin.server)], requests);
+  for (const { origin, requests } of usages) weigh([origin.client, brokerAt(model, origin.server)], requests);
   const weightOf = (subjects: readonly unknown[]) => sumOf(subjects, (subject) => weights.get(subject) ?? 0);
-  const services = serviceNames(cluster, labels, clients);
+  const services = serviceNames(model, labels, clients);
   return [
     brokers.map((broker) => ({
       label: serverLabel(facts, labels, broker),

@@ -65,7 +65,7 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
     const others = items.filter((item): item is Flow => item.group === null);
     return context.ranked<Label & { weight: number; own: readonly Item[] }>([
       ...Array.from(inGroups, ([group, own]) => candidate(context.groupLabel(group), own)),
-      ...byServiceInTopic(context.cluster, others, ({ origin }) => origin.client).map((each, _, all) =>
+      ...byServiceInTopic(context.model, others, ({ origin }) => origin.client).map((each, _, all) =>
         candidate(serviceLabel(context, each, all), each.items),
       ),
     ]);
@@ -95,7 +95,7 @@ function serviceLabel(context: OverviewContext, service: Service<Flow>, all: rea
   const { id } = service.clients[0];
   const sharesId = isGenericId(id) && all.some((other) => other !== service && other.clients[0].id === id);
   const label = context.label('client', id);
-  return service.clients.length > 1 || sharesId ? { ...label, name: context.text(serviceCell(context.cluster, service)) } : label;
+  return service.clients.length > 1 || sharesId ? { ...label, name: context.text(serviceCell(context.model, service)) } : label;
 }
 
 /** Topic names by topic id, for exchanges that contain only the id. */
@@ -106,6 +106,6 @@ export function topicNames(context: OverviewContext): Record<string, string> {
 }
 
 /** The lag at the end of each interval. */
-function lagValues({ axis, cluster }: OverviewContext, lags: readonly CommittedOffset[]): Values {
-  return lags.length === 0 ? [] : knownLagSums(cluster, lags, axis.edges.slice(1));
+function lagValues({ axis, model }: OverviewContext, lags: readonly CommittedOffset[]): Values {
+  return lags.length === 0 ? [] : knownLagSums(model, lags, axis.edges.slice(1));
 }

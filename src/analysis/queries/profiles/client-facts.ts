@@ -10,9 +10,9 @@ import { shareDeliveriesIn, totalDeliveries } from '../../entities/shares.ts';
 import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
 import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Member } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { Commits, Profile } from '../../model/profiles.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 
@@ -53,44 +53,44 @@ export interface ClientFacts {
 }
 
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
-const departuresByClient = derived((cluster) => indexed(departuresWithoutLeaving(cluster), ({ member }) => member.latest.client));
-const failuresByClient = derived((cluster) => indexed(failuresOf(cluster), ({ origin }) => origin.client));
-const deliveriesByClient = derived((cluster) => indexed(shareDeliveriesIn(cluster), ({ client }) => client));
+const departuresByClient = derived((model) => indexed(departuresWithoutLeaving(model), ({ member }) => member.latest.client));
+const failuresByClient = derived((model) => indexed(failuresOf(model), ({ origin }) => origin.client));
+const deliveriesByClient = derived((model) => indexed(shareDeliveriesIn(model), ({ client }) => client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
-  (cluster) =>
+  (model) =>
     new Set(
-      committedOffsetsOf(cluster).flatMap(({ committer, group, topic }) =>
+      committedOffsetsOf(model).flatMap(({ committer, group, topic }) =>
         committer ? `${committer.client.host} ${topic.serial} ${group.id}` : [],
       ),
     ),
 );
 
-export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
+export function factsOf(model: Model, profile: Profile): ClientFacts {
   const { client } = profile;
-  const flows = (flowsByClient(cluster).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
+  const flows = (flowsByClient(model).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
   const usesAs = (role: Flow['role']) =>
     flows.filter((flow) => flow.role === role).map((flow, index) => ({ flow, topic: index < LISTED_TOPICS ? flow.topic : null }));
-  const members = (membersByClient(cluster).get(client) ?? []).filter(({ generation }) => generation > 0);
+  const members = (membersByClient(model).get(client) ?? []).filter(({ generation }) => generation > 0);
   const writes = usesAs('producer');
-  const reads = readsOf(cluster, profile, members, usesAs('consumer'));
+  const reads = readsOf(model, profile, members, usesAs('consumer'));
   return {
     profile,
     writes,
     reads,
     replicates: usesAs('follower'),
     members,
-    departures: departuresByClient(cluster).get(client) ?? [],
-    failures: (failuresByClient(cluster).get(client) ?? []).filter(
+    departures: departuresByClient(model).get(client) ?? [],
+    failures: (failuresByClient(model).get(client) ?? []).filter(
       ({ code, origin }) => code !== THROTTLED && !isRoutineError(origin.apiKey, code),
     ),
     stages: stagesOf(profile, members, writes, reads),
   };
 }
 
-function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
-  const positions = indexed(positionsByClient(cluster).get(profile.client) ?? [], ({ topic }) => topic);
-  const shares = indexed(deliveriesByClient(cluster).get(profile.client) ?? [], ({ topic }) => topic);
+function readsOf(model: Model, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
+  const positions = indexed(positionsByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
+  const shares = indexed(deliveriesByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
   return uses.map(({ flow, topic }) => {
     const own = [...new Set([flow.topic.name, flow.topic.id ?? flow.topic.name])].flatMap((key) => profile.commits?.get(key) ?? []);
     const group = flow.group?.id ?? own[0]?.group ?? null;
@@ -101,12 +101,12 @@ function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[],
       flow.recordsAborted ??
       Math.min(
         flow.records,
-        sumOf(inTopic, (each) => abortedRecordsRead(cluster, each)),
+        sumOf(inTopic, (each) => abortedRecordsRead(model, each)),
       );
     // Both objects are written out, because a spread takes several times the memory for each of a client's many topics.
     if (topic === null) return { flow, topic, group, deliveries, recordsAborted, recordsAgain: 0, commits: own[0] ?? null };
     const counts = { sent: sumOf(own, ({ sent }) => sent), refused: sumOf(own, ({ refused }) => refused) };
-    const isKnown = own.length > 0 || wouldShowCommit(cluster, profile, members, flow, group);
+    const isKnown = own.length > 0 || wouldShowCommit(model, profile, members, flow, group);
     return { flow, topic, group, deliveries, recordsAborted, recordsAgain: recordsAgain(flow, inTopic), commits: isKnown ? counts : null };
   });
 }
@@ -115,11 +115,11 @@ function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[],
  * Whether the capture would show a commit by this client. A member commits on its connection to the coordinator. A member of a share group
  * acknowledges records instead (KIP-932).
  */
-function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
+function wouldShowCommit(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
   const own = members.filter(({ groupId }) => groupId === group);
   if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
-  if (committingHosts(cluster).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
-  return own.every(({ origin, latest }) => [origin, latest].every((place) => wouldShow(cluster, place, origin.first, latest.last)));
+  if (committingHosts(model).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
+  return own.every(({ origin, latest }) => [origin, latest].every((place) => wouldShow(model, place, origin.first, latest.last)));
 }
 
 /**

@@ -10,7 +10,7 @@ import { isAfter, type PacketNames } from '../../../origin/instants.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { hostText } from '../host-text.ts';
@@ -20,18 +20,18 @@ import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
 
 /** The profiles of the clients that a filter matched, the one with the most requests first. */
-export function* profileRows({ cluster, filter, matches }: Scope, packets: PacketNames): Generator<ProfileRow> {
-  const chosen = [...cluster.profiles.all()]
+export function* profileRows({ model, filter, matches }: Scope, packets: PacketNames): Generator<ProfileRow> {
+  const chosen = [...model.profiles.all()]
     .filter(({ client }) => filter === null || matches.clients.has(client))
     .map((profile) => ({ profile, requests: sumOf(profile.requests.values(), (count) => count) }));
-  for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) yield profileRow(cluster, profile, packets);
+  for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) yield profileRow(model, profile, packets);
 }
 
-export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNames): ProfileRow {
-  const facts = factsOf(cluster, profile);
+export function profileRow(model: Model, profile: Profile, packets: PacketNames): ProfileRow {
+  const facts = factsOf(model, profile);
   const { writes, reads, stages } = facts;
   const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
-  const found = [...workLines(cluster, facts), ...timeLines(cluster, profile), ...progressLines(cluster, facts)];
+  const found = [...workLines(model, facts), ...timeLines(model, profile), ...progressLines(model, facts)];
   const lines = found.map(({ text, brief, traits }) => ({
     text: sentence(text),
     brief: brief?.length ? sentence(brief) : (brief ?? null),

@@ -17,8 +17,8 @@ import { onlyBrokerOf, wouldShowAllBrokers } from '../../inference/capture-point
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { reportedFailures } from '../../inference/requests/triage.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 import { repeats } from './work-lines.ts';
@@ -45,18 +45,18 @@ const withUnansweredWork = derived(
     new Set(connections.unanswered.all().flatMap(({ origin }) => (preparingApis.has(origin.apiKey) ? [] : origin.client))),
 );
 
-export function progressLines(cluster: Cluster, facts: ClientFacts): Line[] {
-  return [errorLine(cluster, facts), statusLine(facts), lastStepLine(cluster, facts), lifeCycleLine(cluster, facts)].filter(
+export function progressLines(model: Model, facts: ClientFacts): Line[] {
+  return [errorLine(model, facts), statusLine(facts), lastStepLine(model, facts), lifeCycleLine(model, facts)].filter(
     (each) => each !== null,
   );
 }
 
-function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
+function errorLine(model: Model, { failures }: ClientFacts): Line | null {
   if (failures.length === 0) return null;
   const byError = grouped(failures, ({ code, origin }) => [code, origin.apiKey]).map((same) => ({
     ...same[0],
     count: countResponses(same),
-    isUnusual: same.some((failure) => reportedFailures(cluster).has(failure)),
+    isUnusual: same.some((failure) => reportedFailures(model).has(failure)),
   }));
   const texts = byError
     .sort((one, other) => Number(other.isUnusual) - Number(one.isUnusual) || other.count - one.count)
@@ -70,33 +70,33 @@ function statusLine({ members }: ClientFacts): Line | null {
 }
 
 /** For a client that neither produced nor fetched: the last step that it reached. */
-function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFacts): Line | null {
+function lastStepLine(model: Model, { profile, members, stages }: ClientFacts): Line | null {
   const { requests, lifeCycle, client } = profile;
   const isWorking = [PRODUCE, FETCH, SHARE_FETCH].some((apiKey) => requests.has(apiKey));
   if (isWorking || profile.sharesConnections || client.nodeId !== null) return null;
-  if (lifeCycle.end === null && !(elapsed(lifeCycle.first.first, cluster.capture.end) > NEXT_STEP_MILLIS)) return null;
+  if (lifeCycle.end === null && !(elapsed(lifeCycle.first.first, model.capture.end) > NEXT_STEP_MILLIS)) return null;
   const stopped = (text: Message) => line(text, 'stopped-early');
   const isConsumer = profile.settings.has('max.poll.interval.ms');
   if (isConsumer && members.length > 0 && members.every(({ assignment, hadPartitions }) => assignment !== null && !hadPartitions))
     return stopped(message`Joined its group, but was assigned no partition`);
-  if (lifeCycle.wasRunning || !wouldShowAllBrokers(cluster)) return null;
+  if (lifeCycle.wasRunning || !wouldShowAllBrokers(model)) return null;
   if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but the capture shows no successful join`);
   const synced = stages.includes('sync') ? ' and got its assignment' : '';
   if (isConsumer) return stopped(message`Joined its group${synced}, but the capture shows no Fetch from it`);
-  if (withUnansweredWork(cluster).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
+  if (withUnansweredWork(model).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
   const where = lifeCycle.connections > 2 ? message` (on ${say.counted(lifeCycle.connections, 'connection')})` : [];
   return stopped(message`Its last setup step was ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
 }
 
-function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
+function lifeCycleLine(model: Model, facts: ClientFacts): Line | null {
   const { profile, members, departures, writes, reads } = facts;
   const { starts, restarts, quickRuns, end } = profile.lifeCycle;
   const removals = members.filter((member) => member.end?.how === 'removed').length;
   const joins = members.filter(({ isNew }) => isNew).length;
   const endsWithoutLeaving = end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
   const earlier = departures.length - Number(endsWithoutLeaving);
-  const ending = endingOf(cluster, facts, endsWithoutLeaving);
+  const ending = endingOf(model, facts, endsWithoutLeaving);
   const clauses = say.joined(
     '; ',
     restarts > 0 && message`restarted ${say.times(restarts)}`,
@@ -116,24 +116,24 @@ function lifeCycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
   return line(clauses, restarts > 0 && 'restarted', isUnusualDeparture && 'closed-without-leaving', ...endingTraits);
 }
 
-function endingOf(cluster: Cluster, { profile, members }: ClientFacts, isWithoutLeaving: boolean): Line | null {
+function endingOf(model: Model, { profile, members }: ClientFacts, isWithoutLeaving: boolean): Line | null {
   const { client, lifeCycle, latestDelivery } = profile;
   const { end, latest } = lifeCycle;
-  const until = capturedUntil(cluster, latest.server);
+  const until = capturedUntil(model, latest.server);
   // A client may go on with the other brokers, and close a connection that it no longer uses. But a member needs its coordinator.
-  const broker = members.length === 0 ? onlyBrokerOf(cluster, client) : null;
+  const broker = members.length === 0 ? onlyBrokerOf(model, client) : null;
   if (end === null) {
     const silence = elapsed(latest.last, until);
-    if (!(silence > SILENCE_MILLIS && wouldShowClosing(cluster) && wouldShow(cluster, latest, latest.last, until))) return null;
+    if (!(silence > SILENCE_MILLIS && wouldShowClosing(model) && wouldShow(model, latest, latest.last, until))) return null;
     if (broker)
       return line(message`sent nothing to ${say.broker(broker)} in the last ${say.duration(silence)}; it may have used other brokers`);
-    const where = wouldShowAllBrokers(cluster) ? '' : ' to the captured brokers';
+    const where = wouldShowAllBrokers(model) ? '' : ' to the captured brokers';
     return line(message`sent nothing${where} in the last ${say.duration(silence)} of the capture`, 'silent');
   }
   const rest = elapsed(end.at, until);
   const when: Message = rest >= 1000 ? message` ${say.duration(rest)} before the capture ended` : [];
   const last = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
-  if (connectionsOf(cluster, client).some(({ outcome, ended }) => outcome === 'reset-by-network' && ended && !isAfter(end.at, ended)))
+  if (connectionsOf(model, client).some(({ outcome, ended }) => outcome === 'reset-by-network' && ended && !isAfter(end.at, ended)))
     return line(message`a firewall or proxy reset ${last}${when}`, 'ended');
   if (end.by === 'server') return line(message`the broker closed ${last}${when}`, 'ended');
   const all = lifeCycle.connections === 1 ? 'its connection' : 'its connections';

@@ -7,7 +7,7 @@ import { codeName } from '../../../protocol/schema/enums.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
 import { onlyBrokerOf } from '../../inference/capture-point.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
 import type { RequestTimeBreakdown } from '../../model/time-breakdown.ts';
 import { type Line, line } from './line.ts';
@@ -36,8 +36,8 @@ export function timingOf(apiKey: number, breakdown: RequestTimeBreakdown): Reque
   };
 }
 
-export function timeLines(cluster: Cluster, { client, timeBreakdowns }: Profile): Line[] {
-  const broker = onlyBrokerOf(cluster, client);
+export function timeLines(model: Model, { client, timeBreakdowns }: Profile): Line[] {
+  const broker = onlyBrokerOf(model, client);
   return [...timeBreakdowns].flatMap(([apiKey, breakdown]) => (breakdown.connections === 0 ? [] : timeLine(apiKey, breakdown, broker)));
 }
 

@@ -8,7 +8,7 @@ import type { Flow } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
 import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
 import { type Line, line } from './line.ts';
@@ -25,7 +25,7 @@ const UNUSUAL_REREAD_SHARE = 0.25;
 const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
 const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
-export function workLines(cluster: Cluster, facts: ClientFacts): Line[] {
+export function workLines(model: Model, facts: ClientFacts): Line[] {
   const { profile, writes, reads, replicates, members } = facts;
   const byGroup = indexed(reads, ({ group }) => group);
   const withoutReads = [...new Set(members.map(({ groupId }) => groupId))].filter((id) => !byGroup.has(id));
@@ -35,16 +35,16 @@ export function workLines(cluster: Cluster, facts: ClientFacts): Line[] {
     ...(byGroup.size > LISTED_GROUPS ? [line(message`Read in ${say.counted(byGroup.size - LISTED_GROUPS, 'more group')}`)] : []),
     ...(replicates.length > 0 ? [line(message`Replicated ${topicsOf(replicates)}: ${volumeText(replicates)}`)] : []),
     ...(withoutReads.length > 0 ? [line(message`Was a member of ${say.listed(withoutReads.map((id) => say.group({ id })))}`)] : []),
-    ...transactionLines(cluster, facts),
+    ...transactionLines(model, facts),
   ];
-  if (lines.length > 0) return [...mainApiLines(cluster, facts), ...lines];
+  if (lines.length > 0) return [...mainApiLines(model, facts), ...lines];
   const all = [...profile.requests].sort(([, one], [, other]) => other - one);
   const work = all.filter(([apiKey]) => !housekeepingApis.has(apiKey));
   const sent = (work.length > 0 ? work : all).map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
   return [{ ...line(message`Sent ${say.listed(sent)}`), brief: [] }];
 }
 
-function mainApiLines({ requests }: Cluster, { profile }: ClientFacts): Line[] {
+function mainApiLines({ requests }: Model, { profile }: ClientFacts): Line[] {
   const apis = requests.byClient.get(profile.client)?.apis ?? [];
   const main = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
   if (main === undefined) return [];
@@ -135,7 +135,7 @@ function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRe
   return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
 }
 
-function transactionLines({ transactions }: Cluster, { profile }: ClientFacts): Line[] {
+function transactionLines({ transactions }: Model, { profile }: ClientFacts): Line[] {
   const { committed = 0, aborted = 0, timedOut = 0, open = 0 } = transactions.countsOf(profile.client) ?? {};
   if (committed + aborted + open === 0) return [];
   const others = [ifAny(aborted - timedOut, 'aborted'), ifAny(timedOut, 'aborted by the timeout'), ifAny(open, 'still open')];

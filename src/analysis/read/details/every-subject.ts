@@ -12,7 +12,7 @@ import { requestDetails } from './requests.ts';
 
 /** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
 export function everySubjectReaders(details: Details, scope: Scope): Reader[] {
-  const choice = new EverySubject(scope.cluster);
+  const choice = new EverySubject(scope.model);
   return [requestDetails, nodeDetails, replicaDetails, serverErrors, clientDetails, partitionDetails, fetchDetails, memberDetails].map(
     (readerOf) => readerOf(details, choice, scope),
   );

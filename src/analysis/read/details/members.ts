@@ -16,7 +16,7 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   function activityOf({ origin, request, response }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
     if (request === null || !choice.hasResource(GROUP, request.groupId) || !scope.overlaps(origin.first, null)) return undefined;
     const memberId = request.memberId || (response !== null && 'memberId' in response && response.memberId);
-    const { groups } = scope.cluster;
+    const { groups } = scope.model;
     let member = memberId ? groups.member(request.groupId, memberId, origin.server) : undefined;
     // librdkafka may send a last Heartbeat without its member id.
     if (!memberId && 'generationId' in request) member = groups.memberOn(origin, request.groupId, request.generationId);

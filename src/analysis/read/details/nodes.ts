@@ -47,12 +47,12 @@ export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: S
 
 /** Counts the errors again for each server, since the model's episodes span the brokers of a cluster. */
 export function serverErrors(details: Details, _choice: SubjectChoice, scope: Scope): Reader {
-  const counts = emptyCounts(scope.cluster);
+  const counts = emptyCounts(scope.model);
   counts.errors.separatesServers = true;
   details.errorsByServer = counts.errors;
   return {
-    every(exchange, cluster) {
-      if (scope.overlaps(exchange.origin.first)) errors.every?.(exchange, cluster, counts);
+    every(exchange, model) {
+      if (scope.overlaps(exchange.origin.first)) errors.every?.(exchange, model, counts);
     },
   };
 }

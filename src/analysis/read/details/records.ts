@@ -38,13 +38,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     for (const { topic, partitions } of response?.topics ?? []) {
       for (const data of choice.hasTopic(topic) ? partitions : []) {
         if (batchesOf(decoded, 'response', data).records === 0) continue;
-        inspect(
-          exchange,
-          decoded.response,
-          data.partition,
-          data.records,
-          counts.of(scope.cluster.topics.name(topic), origin.server, 'read'),
-        );
+        inspect(exchange, decoded.response, data.partition, data.records, counts.of(scope.model.topics.name(topic), origin.server, 'read'));
       }
     }
   }
@@ -59,7 +53,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
         if (counts.isFull || decoded.request === null || decoded.exchange.request.omittedBytes || !scope.overlaps(origin.first)) return;
         if ((event.errorCode !== 0 && event.acks !== 0) || !choice.hasTopic(event.topic)) return;
         hasWrites = true;
-        const tally = counts.of(scope.cluster.topics.name(event.topic), origin.server, 'written');
+        const tally = counts.of(scope.model.topics.name(event.topic), origin.server, 'written');
         if (!tally.isRetry(event)) inspect(exchange, decoded.request, event.partition, event.recordsEntry, tally);
       },
     },

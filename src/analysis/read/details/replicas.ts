@@ -9,7 +9,7 @@ import type { ReadExchange, Reader } from '../reader.ts';
 /** Reads how followers copy the chosen topics, or for a broker all topics, and which partitions are being reassigned. Must come after `fetches`. */
 export function replicaDetails({ replicas }: Details, choice: SubjectChoice, scope: Scope): Reader {
   const isChosen = (topic: string) => choice.asksFor(BROKER) || choice.hasTopic(topic);
-  const byName = ({ origin, topic, partition }: PartitionEvent) => ({ origin, topic: scope.cluster.topics.name(topic), partition });
+  const byName = ({ origin, topic, partition }: PartitionEvent) => ({ origin, topic: scope.model.topics.name(topic), partition });
   /** Negative for a consumer, and after the time window. */
   const followerOf = ({ origin, requestOutline }: ReadExchange) =>
     scope.overlaps(origin.first, null) ? (requestOutline?.replicaId ?? -1) : -1;

@@ -40,7 +40,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   function recordTopic({ server, last }: Origin, name: string, partitions: readonly unknown[] = []): void {
     const topic = topics.ensure(server, name, () => ({ name, server, partitions: null }));
     if (partitions.length > 0 && (topic.partitions === null || scope.overlaps(last, null)))
-      topic.partitions = { count: scope.cluster.topics.partitionCount(name, server) ?? partitions.length, at: last };
+      topic.partitions = { count: scope.model.topics.partitionCount(name, server) ?? partitions.length, at: last };
   }
 
   return {

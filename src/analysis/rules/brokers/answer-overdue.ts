@@ -21,9 +21,9 @@ export const answerOverdue: Rule = {
     action: 'Check whether the server is frozen or overloaded. Capture for longer to see whether the response arrives.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
-  *find(cluster) {
+  *find(model) {
     const isOverdue = ({ outcome, origin }: Wait) => outcome === 'overdue' && origin.apiKey !== FETCH;
-    for (const { cause, server, words, fields } of unansweredWaits(cluster, isOverdue)) {
+    for (const { cause, server, words, fields } of unansweredWaits(model, isOverdue)) {
       const isNetwork = 'paths' in cause;
       yield {
         ...fields,
@@ -33,7 +33,7 @@ export const answerOverdue: Rule = {
           isNetwork
             ? message`the wait had lasted ${words.duration}`
             : message`the wait for ${words.listeners} had lasted ${words.duration}`,
-          !isNetwork && lacksTcpEvidence(cluster, server) && NO_TCP_EVIDENCE,
+          !isNetwork && lacksTcpEvidence(model, server) && NO_TCP_EVIDENCE,
         ],
       };
     }

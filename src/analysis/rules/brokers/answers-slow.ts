@@ -18,7 +18,7 @@ import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { networkCauses, type PathFault } from '../../inference/network/path-faults.ts';
 import { minIsrErrors } from '../../inference/requests/blame.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { PartitionState } from '../../model/topics.ts';
 import { describeWaits } from './shared/wait-finding.ts';
 
@@ -60,27 +60,27 @@ export const answersSlow: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', 'follower-slow', ...networkCauses],
   isUnspecific: true,
   listedAfter: ['broker-stopped', 'broker-unresponsive'],
-  *find(cluster) {
-    for (const [fault, all] of waitsByFault(cluster)) {
+  *find(model) {
+    for (const [fault, all] of waitsByFault(model)) {
       const group = all.filter(isLate);
-      if (isNonEmpty(group)) yield delayedByNetwork(cluster, fault, group);
+      if (isNonEmpty(group)) yield delayedByNetwork(model, fault, group);
     }
-    for (const [cause, all] of waitsByCause(cluster)) {
+    for (const [cause, all] of waitsByCause(model)) {
       // Late responses of a broker that had an outage are already reported in the finding about that outage.
       const counts = ({ origin }: Wait) =>
         cause instanceof Server ? promptApis.has(origin.apiKey) : !cause.servers.includes(origin.server);
       const group = all.filter((each) => isLate(each) && counts(each));
       if (!isNonEmpty(group)) continue;
-      if (!(cause instanceof Server)) yield delayedByFollower(cluster, cause, group);
-      else yield* slowServer(cluster, cause, group);
+      if (!(cause instanceof Server)) yield delayedByFollower(model, cause, group);
+      else yield* slowServer(model, cause, group);
     }
   },
 };
 
 const isLate = ({ outcome }: Wait) => outcome === 'late';
 
-function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeWaits(cluster, group);
+function delayedByNetwork(model: Model, fault: PathFault, group: NonEmpty<Wait>): Finding {
+  const { words, fields } = describeWaits(model, group);
   return {
     ...fields,
     title: message`${say.counted(group.length, 'response')} to ${words.titleClients} ${words.were} delayed by ${words.duration}`,
@@ -89,9 +89,9 @@ function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wa
   };
 }
 
-function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeWaits(cluster, group);
-  const follower = brokerOf(cluster, outage);
+function delayedByFollower(model: Model, outage: Outage, group: NonEmpty<Wait>): Finding {
+  const { words, fields } = describeWaits(model, group);
+  const follower = brokerOf(model, outage);
   return {
     ...fields,
     title: message`${say.counted(group.length, 'response')} ${words.were} delayed by ${words.duration} while ${say.broker(follower)} did not replicate`,
@@ -102,22 +102,22 @@ function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wai
     about: { ...fields.about, brokers: [...fields.about.brokers, follower] },
     harm: group.length >= MIN_RESPONSES ? fields.harm : null,
     subjects: fields.about.clients,
-    explainedBy: [outage, ...belowMinIsr(cluster, group[0])],
+    explainedBy: [outage, ...belowMinIsr(model, group[0])],
   };
 }
 
 /** The responses that waited for a slow follower are a finding of their own, whatever else was late. */
-function* slowServer(cluster: Cluster, server: Server, waits: NonEmpty<Wait>): Generator<Finding> {
-  for (const [follower, group] of waitsByFollower(cluster, waits))
+function* slowServer(model: Model, server: Server, waits: NonEmpty<Wait>): Generator<Finding> {
+  for (const [follower, group] of waitsByFollower(model, waits))
     if (group.length >= MIN_RESPONSES || group.some(({ millis }) => millis >= TIMEOUT_MILLIS))
-      yield lateResponses(cluster, server, group, follower);
+      yield lateResponses(model, server, group, follower);
 }
 
-function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, slowFollower: Broker | null): Finding {
-  const { words, fields } = describeWaits(cluster, group);
+function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slowFollower: Broker | null): Finding {
+  const { words, fields } = describeWaits(model, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
-  const followed = needIsr ? group.map(({ origin }) => hasFollowers(cluster, origin)) : [];
-  const shrunk = needIsr ? shrunkAfter(cluster, group[0]) : [];
+  const followed = needIsr ? group.map(({ origin }) => hasFollowers(model, origin)) : [];
+  const shrunk = needIsr ? shrunkAfter(model, group[0]) : [];
   return {
     ...fields,
     title: message`${say.counted(group.length, 'response')} from ${words.titleBrokers} ${words.were} delayed by ${words.duration}`,
@@ -125,7 +125,7 @@ function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, 
       message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
       queuedSentence(group),
       message`this affected ${words.clients}`,
-      lacksTcpEvidence(cluster, server)
+      lacksTcpEvidence(model, server)
         ? NO_TCP_EVIDENCE
         : needIsr && followed.every(Boolean) && message`these requests wait for the whole ISR, so the leader or a follower may be slow`,
     ],
@@ -134,7 +134,7 @@ function lateResponses(cluster: Cluster, server: Server, group: NonEmpty<Wait>, 
     subjects: fields.about.clients,
     explainedBy: slowFollower
       ? [slowFollower]
-      : [...outageAround(cluster, group), ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+      : [...outageAround(model, group), ...shrunk, ...(needIsr ? belowMinIsr(model, group[0]) : [])],
   };
 }
 
@@ -150,9 +150,9 @@ function queuedSentence(group: NonEmpty<Wait>): Message | null {
  * The outage of the same broker that began, lasted or had just ended during most of the waits. The outage of one listener also delays the
  * others, such as the one that followers use.
  */
-function outageAround(cluster: Cluster, group: NonEmpty<Wait>): Outage[] {
+function outageAround(model: Model, group: NonEmpty<Wait>): Outage[] {
   const byOutage = indexed(group, ({ origin, broker }) => {
-    const at = (time: Instant) => outageAt(cluster, origin.server, time, (each) => brokerOf(cluster, each) === broker, RECOVERY_MILLIS);
+    const at = (time: Instant) => outageAt(model, origin.server, time, (each) => brokerOf(model, each) === broker, RECOVERY_MILLIS);
     return at(origin.first) ?? at(origin.last);
   });
   return [...byOutage].flatMap(([outage, { length }]) => (outage !== undefined && length * 2 > group.length ? outage : []));
@@ -162,8 +162,8 @@ function outageAround(cluster: Cluster, group: NonEmpty<Wait>): Outage[] {
  * The partition states in which the ISR shrank around the end of a wait. A leader responds as soon as the slow follower is out of the ISR,
  * but clients see the new ISR only at their next metadata refresh.
  */
-function shrunkAfter(cluster: Cluster, { origin, broker }: Wait): PartitionState[] {
-  return partitionChanges(cluster)
+function shrunkAfter(model: Model, { origin, broker }: Wait): PartitionState[] {
+  return partitionChanges(model)
     .filter(({ leader, from, to }) => leader === broker && to.isr.length < from.isr.length)
     .map(({ to }) => to)
     .filter(({ since }) => isAfter(since, origin.first) && elapsed(origin.last, since) < TIMEOUT_MILLIS);
@@ -173,9 +173,9 @@ function shrunkAfter(cluster: Cluster, { origin, broker }: Wait): PartitionState
  * The causes of NOT_ENOUGH_REPLICAS errors during a wait. While the ISR is smaller than min.insync.replicas, the high watermark doesn't
  * advance (KIP-966).
  */
-function belowMinIsr(cluster: Cluster, { origin }: Wait) {
-  return reportedErrors(cluster)
-    .filter(({ failure }) => minIsrErrors.has(failure.code) && mayBeOneCluster(cluster, failure.origin.server, origin.server))
+function belowMinIsr(model: Model, { origin }: Wait) {
+  return reportedErrors(model)
+    .filter(({ failure }) => minIsrErrors.has(failure.code) && mayBeOneCluster(model, failure.origin.server, origin.server))
     .filter(({ failure }) => isAfter(failure.last, origin.first) && elapsed(origin.last, failure.first) < TIMEOUT_MILLIS)
     .flatMap(({ cause }) => cause ?? []);
 }

@@ -10,7 +10,7 @@ import * as say from '../../findings/say.ts';
 import { brokerOf, ISR_MILLIS, keptResponding, type Outage, outages, waitsByCause } from '../../inference/brokers/outages.ts';
 import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { describeOutage } from './shared/outage-finding.ts';
 
 export const brokerStopped: Rule = {
@@ -28,15 +28,15 @@ export const brokerStopped: Rule = {
     routineWhen: 'It is a controlled shutdown, as in a rolling restart, and clients reach the new leaders within seconds.',
     action: "If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer.",
   },
-  *find(cluster) {
-    for (const outage of outages(cluster).filter(({ kind }) => kind !== 'unresponsive')) {
-      const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
+  *find(model) {
+    for (const outage of outages(model).filter(({ kind }) => kind !== 'unresponsive')) {
+      const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(model, outage);
       const closed = outage.stops.flatMap((stop) => stop.closed);
       const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
-      const isHarmless = mayHaveFailedOver(cluster, outage, failed);
-      const { text, ...account } = describeStop(cluster, outage, broker, listener);
-      const lost = recordsLostIn(cluster, outage);
-      const isGone = (outage.kind === 'stopped' || closed.length > 0) && !isSeenAgain(cluster, outage);
+      const isHarmless = mayHaveFailedOver(model, outage, failed);
+      const { text, ...account } = describeStop(model, outage, broker, listener);
+      const lost = recordsLostIn(model, outage);
+      const isGone = (outage.kind === 'stopped' || closed.length > 0) && !isSeenAgain(model, outage);
       yield {
         ...fields,
         ...account,
@@ -59,7 +59,7 @@ export const brokerStopped: Rule = {
 };
 
 /** How the broker stopped, as far as the capture shows it. */
-function describeStop(cluster: Cluster, outage: Outage, broker: Message, listener: Message): OwnFields {
+function describeStop(model: Model, outage: Outage, broker: Message, listener: Message): OwnFields {
   const { kind, stops, announced, seenAt } = outage;
   const hasRedirected = stops.some(({ handover }) => handover);
   if (announced === 'handed-over' || (announced && hasRedirected)) {
@@ -91,10 +91,10 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
     return {
       title: message`${broker} stopped replicating from its leader`,
       text: [message`${listener} stopped fetching as a follower and closed its connection`],
-      probableCause: !keptResponding(cluster, outage) && message`the broker went down`,
+      probableCause: !keptResponding(model, outage) && message`the broker went down`,
     };
   }
-  if (stops.every(({ closed }) => closed.every(({ isReset }) => isReset)) && lacksTcpEvidence(cluster, seenAt)) {
+  if (stops.every(({ closed }) => closed.every(({ isReset }) => isReset)) && lacksTcpEvidence(model, seenAt)) {
     return {
       title: message`all connections to ${broker} were reset`,
       text: [message`${listener} had all its connections reset at once`, NO_TCP_EVIDENCE],
@@ -108,7 +108,7 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
     };
   }
   // A controller has no leaderships to hand over, so its listener closes in the same way whatever stopped it.
-  if (brokerOf(cluster, outage).isController) return { title: message`${broker} stopped`, text: [closedAll] };
+  if (brokerOf(model, outage).isController) return { title: message`${broker} stopped`, text: [closedAll] };
   if (stops.some(({ isAbrupt }) => isAbrupt)) {
     return { title: message`${broker} stopped abruptly`, text: [closedAll, message`it stopped with no sign of a controlled shutdown`] };
   }
@@ -116,18 +116,18 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
     title: message`${broker} stopped`,
     text: [
       closedAll,
-      message`it stopped, but the capture ${mayHaveMissedHandover(cluster, outage) ? 'began too late to' : 'does not'} show how`,
+      message`it stopped, but the capture ${mayHaveMissedHandover(model, outage) ? 'began too late to' : 'does not'} show how`,
     ],
   };
 }
 
-const lossesByServer = derived((cluster) => indexed(lossesOf(cluster), ({ origin }) => origin.server));
+const lossesByServer = derived((model) => indexed(lossesOf(model), ({ origin }) => origin.server));
 
 /** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
-function recordsLostIn(cluster: Cluster, outage: Outage): number {
+function recordsLostIn(model: Model, outage: Outage): number {
   const { first, stops, servers } = outage;
-  const losses = [...new Set([...servers, ...brokerOf(cluster, outage).servers])].flatMap(
-    (server) => lossesByServer(cluster).get(server) ?? [],
+  const losses = [...new Set([...servers, ...brokerOf(model, outage).servers])].flatMap(
+    (server) => lossesByServer(model).get(server) ?? [],
   );
   return sumOf(losses, ({ origin, proof, records }) => {
     const isBefore = elapsed(origin.first, stops[0]?.at ?? first) >= 0 && elapsed(origin.last, first) < ISR_MILLIS;
@@ -136,36 +136,36 @@ function recordsLostIn(cluster: Cluster, outage: Outage): number {
 }
 
 /** Whether another listener of the broker responded after the stop, or the broker registered with the controller. */
-function isSeenAgain(cluster: Cluster, outage: Outage): boolean {
+function isSeenAgain(model: Model, outage: Outage): boolean {
   const { nodeId, seenAt, stops, first } = outage;
-  const starts = cluster.servers.announcements
+  const starts = model.servers.announcements
     .all()
-    .filter((each) => each.kind === 'start' && each.nodeId === nodeId && mayBeOneCluster(cluster, each.server, seenAt));
-  const responses = [...brokerOf(cluster, outage).servers, ...outage.servers].map((server) => cluster.servers.of(server).lastResponse);
+    .filter((each) => each.kind === 'start' && each.nodeId === nodeId && mayBeOneCluster(model, each.server, seenAt));
+  const responses = [...brokerOf(model, outage).servers, ...outage.servers].map((server) => model.servers.of(server).lastResponse);
   return [...starts.map(({ at }) => at), ...responses].some((at) => elapsed(stops[0]?.at ?? first, at) > EARLY_MILLIS);
 }
 
 /** The servers that transferred records. */
-const recordServers = derived((cluster) => [...cluster.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
+const recordServers = derived((model) => [...model.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
 
 /** Whether a failover may have been harmless: other brokers took over after a handover, or other voters took over from a controller. */
-function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: number): boolean {
+function mayHaveFailedOver(model: Model, outage: Outage, failedAttempts: number): boolean {
   const wasIdle = outage.stops.length > 0 && !outage.stops.some(({ wasBusy }) => wasBusy);
   const isServedElsewhere =
     wasIdle &&
-    recordServers(cluster).some(
+    recordServers(model).some(
       ({ server, lastResponse }) =>
-        mayBeOneCluster(cluster, server, outage.seenAt) && !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0,
+        mayBeOneCluster(model, server, outage.seenAt) && !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0,
     );
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
-  const delayedNobody = outage.stops.length === 0 && !waitsByCause(cluster).has(outage);
+  const delayedNobody = outage.stops.length === 0 && !waitsByCause(model).has(outage);
   const mayBePlanned =
-    outage.kind === 'shutdown' || delayedNobody || isUnclear || isServedElsewhere || mayHaveMissedHandover(cluster, outage);
-  return (mayBePlanned && (failedAttempts === 0 || brokerCount(cluster) !== 1)) || isController(cluster, outage);
+    outage.kind === 'shutdown' || delayedNobody || isUnclear || isServedElsewhere || mayHaveMissedHandover(model, outage);
+  return (mayBePlanned && (failedAttempts === 0 || brokerCount(model) !== 1)) || isController(model, outage);
 }
 
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
-function mayHaveMissedHandover({ capture }: Cluster, { stops, first }: Outage): boolean {
+function mayHaveMissedHandover({ capture }: Model, { stops, first }: Outage): boolean {
   const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ attempts }) => attempts === 0);
   return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
 }

@@ -10,7 +10,7 @@ import { serverSilences } from '../../inference/brokers/silent-servers.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { runsOf } from '../../inference/network/path-faults.ts';
 import { clientsOf, pathKey } from '../../inference/network/paths.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { describeOutage } from './shared/outage-finding.ts';
 
 export const brokerUnresponsive: Rule = {
@@ -28,16 +28,16 @@ export const brokerUnresponsive: Rule = {
     routineWhen: 'Never.',
     action: 'Look for a long garbage collection, a stalled disk, or a paused VM or container on that broker.',
   },
-  *find(cluster) {
+  *find(model) {
     // Listeners of one host that fall silent together are assumed to belong to one process.
-    for (const ofHost of grouped(inOrder(serverSilences(cluster).flat()), ({ server }) => server.host))
-      for (const run of runsOf(ofHost, -EARLY_MILLIS)) yield inferredFromTcp(cluster, run);
-    for (const outage of outages(cluster)) if (outage.kind === 'unresponsive') yield unresponsiveBroker(cluster, outage);
+    for (const ofHost of grouped(inOrder(serverSilences(model).flat()), ({ server }) => server.host))
+      for (const run of runsOf(ofHost, -EARLY_MILLIS)) yield inferredFromTcp(model, run);
+    for (const outage of outages(model)) if (outage.kind === 'unresponsive') yield unresponsiveBroker(model, outage);
   },
 };
 
-function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
-  const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
+function unresponsiveBroker(model: Model, outage: Outage): Finding {
+  const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(model, outage);
   const { seenAt, back } = outage;
   const time = back === null ? message`for the last ${say.duration(millis)} of the capture` : message`for ${say.duration(millis)}`;
   const common = { ...fields, count: 1, harm: { kind: 'blocked', clients: clientCount, millis } } as const;
@@ -53,8 +53,8 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
       evidence: { view: 'lines', slowerThanSeconds: 2 },
     };
   }
-  const isWhole = !keptResponding(cluster, outage);
-  const isUnclear = lacksTcpEvidence(cluster, seenAt);
+  const isWhole = !keptResponding(model, outage);
+  const isUnclear = lacksTcpEvidence(model, seenAt);
   return {
     ...common,
     title: message`no response came from ${isWhole ? broker : listener} ${time}`,
@@ -72,24 +72,24 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
 }
 
 /** The finding for servers whose Kafka traffic can't be decoded. */
-function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
+function inferredFromTcp(model: Model, run: NonEmpty<Stall>): Finding {
   const [{ server }] = run;
   const servers = unique(run, (stall) => stall.server);
   const hosts = unique(run, ({ host }) => host);
   // The snapshot length may have truncated a client id, which is then null.
-  const clients = clientsOf(cluster, run).filter(({ id }) => id !== null);
+  const clients = clientsOf(model, run).filter(({ id }) => id !== null);
   const millis = maxOf(run, (stall) => stall.millis);
-  const subject = servers.length > 1 ? message`host ${say.host(server.address)}` : say.listener(cluster, server, 'short');
+  const subject = servers.length > 1 ? message`host ${say.host(server.address)}` : say.listener(model, server, 'short');
   return {
     title: message`${subject} stopped responding for ${say.duration(millis)}`,
     text: [
-      message`${say.listed(servers.map((each) => say.listener(cluster, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
+      message`${say.listed(servers.map((each) => say.listener(model, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
       message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${clients.length > 0 ? say.clients(clients) : say.hosts(hosts)}, so the network was up`,
       message`this is inferred from TCP packets alone`,
       run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
     ],
     probableCause: causeOf(run),
-    about: { ...atServers(cluster, servers), clients, hosts },
+    about: { ...atServers(model, servers), clients, hosts },
     count: 1,
     ...spanOf(run),
     server,

@@ -7,7 +7,7 @@ import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type FollowerPace, hasSlowNetwork, isLeader, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 
 /** More than the round trip between regions that a stretched cluster accepts by design. */
@@ -27,9 +27,9 @@ export const followerSlow: Rule = {
       'long as it catches up within replica.lag.time.max.ms.',
   },
   causedBy: [...networkCauses],
-  *find(cluster) {
-    for (const periods of indexed(slowFollowers(cluster), ({ broker }) => broker).values()) {
-      const flows = waitingFlows(cluster, periods);
+  *find(model) {
+    for (const periods of indexed(slowFollowers(model), ({ broker }) => broker).values()) {
+      const flows = waitingFlows(model, periods);
       if (isNonEmpty(flows)) yield slowFollower(periods, flows);
     }
   },
@@ -85,16 +85,16 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
   };
 }
 
-const followedFlows = derived((cluster) =>
+const followedFlows = derived((model) =>
   indexed(
-    flowsOf(cluster).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
+    flowsOf(model).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
     ({ origin }) => origin.client.nodeId,
   ),
 );
 
 /** The flows with acks=all to the follower's topics, at its leaders, of which a request took as long as the follower did. */
-function waitingFlows(cluster: Cluster, periods: NonEmpty<SlowFollower>): Flow[] {
-  const topics = unique(followedFlows(cluster).get(periods[0].link.nodeId) ?? [], ({ topic }) => topic);
+function waitingFlows(model: Model, periods: NonEmpty<SlowFollower>): Flow[] {
+  const topics = unique(followedFlows(model).get(periods[0].link.nodeId) ?? [], ({ topic }) => topic);
   const oneForEachLeader = Array.from(indexed(periods, ({ leader }) => leader).values(), ([first]) => first);
   const leastMillis = periods.reduce((least, { delayMillis }) => Math.min(least, delayMillis), Number.POSITIVE_INFINITY);
   return topics

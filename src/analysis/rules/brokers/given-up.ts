@@ -18,8 +18,8 @@ export const givenUp: Rule = {
       "Check the server's load and its followers. The server may have carried out the request even though the client saw no response.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
-  *find(cluster) {
-    for (const { words, fields } of unansweredWaits(cluster, ({ outcome }) => outcome === 'given-up')) {
+  *find(model) {
+    for (const { words, fields } of unansweredWaits(model, ({ outcome }) => outcome === 'given-up')) {
       yield {
         ...fields,
         title: message`${words.titleClients} gave up waiting for a response after ${words.duration}`,

@@ -28,12 +28,12 @@ export const isrShrunk: Rule = {
     action: "Check the replica's broker. Produce requests with acks=all fail once the ISR is smaller than min.insync.replicas.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'log-dir-offline'],
-  *find(cluster) {
-    const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
-    const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(cluster, nodeId, state);
+  *find(model) {
+    const reassignments = indexed(adminOperations(model), (each) => (each.kind === 'reassigned' ? each.topic : null));
+    const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(model, nodeId, state);
     const isPlanned = (period: OutOfSyncPeriod) =>
       !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first));
-    const unplanned = outOfSyncPeriods(cluster).filter((period) => period.hadLeader && !isPlanned(period));
+    const unplanned = outOfSyncPeriods(model).filter((period) => period.hadLeader && !isPlanned(period));
     const causeOf = (period: OutOfSyncPeriod) => outageOf(period) ?? period.broker;
     for (const [cause, group] of indexed(unplanned, causeOf)) {
       const states = group.map(({ state }) => state);

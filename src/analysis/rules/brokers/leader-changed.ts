@@ -11,7 +11,7 @@ import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
 import { type LeaderMove, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
 import { causesOfMoves } from '../../inference/brokers/move-causes.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import type { PartitionState } from '../../model/topics.ts';
 
 type Variant = 'moved' | 'returned' | 'offline';
@@ -35,8 +35,8 @@ export const leaderChanged: Rule = {
     action: "If the change was not planned, read the old leader's log at that time.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed', 'log-dir-offline'],
-  *find(cluster) {
-    const causes = causesOfMoves(cluster);
+  *find(model) {
+    const causes = causesOfMoves(model);
     for (const [cause, all] of indexed(causes.keys(), (move) => causes.get(move))) {
       const failedNodeId = cause !== undefined && 'nodeId' in cause ? cause.nodeId : undefined;
       const variantOf = ({ to }: LeaderMove): Variant => (to.leader < 0 ? 'offline' : to.leader === failedNodeId ? 'returned' : 'moved');
@@ -44,7 +44,7 @@ export const leaderChanged: Rule = {
         const variant = variantOf(group[0]);
         const shownBy = group.flatMap(({ to }) => to.sign?.first.apiKey ?? []);
         const finding: Finding = {
-          ...describe(cluster, group, variant),
+          ...describe(model, group, variant),
           variant,
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
@@ -53,24 +53,24 @@ export const leaderChanged: Rule = {
           explainedBy: cause === undefined ? group.map(({ to }) => to) : [cause],
         };
         yield withCoordinators(
-          cluster,
+          model,
           finding,
           group.map(({ to }) => to),
         );
       }
     }
-    for (const group of grouped(offlineFromTheStart(cluster), ({ partition }) => [partition.topic.clusterId])) {
+    for (const group of grouped(offlineFromTheStart(model), ({ partition }) => [partition.topic.clusterId])) {
       const replicas = [...new Set(group.flatMap((each) => each.replicas))];
       const partitions = unique(group, ({ partition }) => partition);
       const where = message`${partitions.length === 1 ? 'its' : 'their'} ${say.plural(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} on ${say.brokers(replicas)}`;
-      const unlisted = replicas.filter((broker) => isNeverListed(cluster, broker));
+      const unlisted = replicas.filter((broker) => isNeverListed(model, broker));
       const absence =
         unlisted.length > 0 &&
         message`no Metadata response lists ${say.brokers(unlisted)}, so ${unlisted.length === 1 ? 'it is' : 'they are'} down or fenced`;
-      const outages = group.flatMap(({ state }) => state.replicas.flatMap((nodeId) => outageBehind(cluster, nodeId, state) ?? []));
+      const outages = group.flatMap(({ state }) => state.replicas.flatMap((nodeId) => outageBehind(model, nodeId, state) ?? []));
       const states = group.map(({ state }) => state);
       const finding: Finding = {
-        ...describeOffline(cluster, group, replicas, where, absence),
+        ...describeOffline(model, group, replicas, where, absence),
         title: message`${say.partitions(partitions)} ${partitions.length === 1 ? 'was' : 'were'} offline`,
         count: group.length,
         ...spanOf(group.map(({ first }) => first)),
@@ -78,21 +78,21 @@ export const leaderChanged: Rule = {
         evidence: { view: 'lines', apis: listingApis },
         explainedBy: [...outages, ...states],
       };
-      yield withCoordinators(cluster, finding, states);
+      yield withCoordinators(model, finding, states);
     }
   },
 };
 
-const missingCoordinators = derived((cluster) =>
+const missingCoordinators = derived((model) =>
   indexed(
-    failuresOf(cluster).flatMap((failure) => missingCoordinator(cluster, failure) ?? []),
+    failuresOf(model).flatMap((failure) => missingCoordinator(model, failure) ?? []),
     ({ state }) => state,
   ),
 );
 
 /** Adds the groups and transactional ids that had no coordinator in these states. Their errors become symptoms. */
-function withCoordinators(cluster: Cluster, finding: Finding, states: readonly PartitionState[]): Finding {
-  const missing = states.flatMap((state) => missingCoordinators(cluster).get(state) ?? []);
+function withCoordinators(model: Model, finding: Finding, states: readonly PartitionState[]): Finding {
+  const missing = states.flatMap((state) => missingCoordinators(model).get(state) ?? []);
   const distinct = grouped(missing, coordinatedName).map(([each]) => each);
   const [first, ...others] = distinct;
   if (first === undefined) return finding;
@@ -109,7 +109,7 @@ function withCoordinators(cluster: Cluster, finding: Finding, states: readonly P
   };
 }
 
-function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>, variant: Variant): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
+function describe(model: Model, moves: NonEmpty<LeaderMove>, variant: Variant): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
   const partitions = unique(moves, ({ partition }) => partition);
   const topics = unique(partitions, ({ topic }) => topic);
   const oldLeaders = unique(moves, ({ oldLeader }) => oldLeader);
@@ -125,7 +125,7 @@ function describe(cluster: Cluster, moves: NonEmpty<LeaderMove>, variant: Varian
     };
   }
   const lastLeaders = message`the last ${oldLeaders.length === 1 ? 'leader was' : 'leaders were'} ${say.brokers(oldLeaders)}`;
-  return { title: message`${which} went offline`, ...describeOffline(cluster, moves, oldLeaders, lastLeaders) };
+  return { title: message`${which} went offline`, ...describeOffline(model, moves, oldLeaders, lastLeaders) };
 }
 
 /** One sentence for all moves. If brokers both gave up and took over leaderships, one for each old leader. */
@@ -144,13 +144,13 @@ function moveSentences(moves: NonEmpty<LeaderMove>): Sentences {
 }
 
 function describeOffline(
-  cluster: Cluster,
+  model: Model,
   periods: readonly Pick<LeaderMove, 'partition' | 'first' | 'back'>[],
   brokers: readonly Broker[],
   ...whichBrokers: Sentences
 ): Pick<Finding, 'text' | 'about' | 'harm'> {
   const partitions = unique(periods, ({ partition }) => partition);
-  const millis = maxOf(periods, ({ first, back }) => elapsed(first, back ?? cluster.capture.end));
+  const millis = maxOf(periods, ({ first, back }) => elapsed(first, back ?? model.capture.end));
   const which = say.partitions(partitions);
   return {
     text: [

@@ -10,7 +10,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { OfflineLogDir } from '../../model/servers.ts';
 
 export const logDirOffline: Rule = {
@@ -24,25 +24,25 @@ export const logDirOffline: Rule = {
     routineWhen: 'The disk is being replaced.',
     action: "Find the I/O error in the broker's log. Repair or replace the disk, and then restart the broker.",
   },
-  *find(cluster) {
-    for (const [broker, dirs] of offlineLogDirsOf(cluster)) yield describe(cluster, broker, dirs);
+  *find(model) {
+    for (const [broker, dirs] of offlineLogDirsOf(model)) yield describe(model, broker, dirs);
   },
 };
 
-function describe(cluster: Cluster, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
+function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
   const [{ origin }] = dirs;
   const paths = unique(dirs, ({ path }) => path);
   const isOne = paths.length === 1;
   const names = message`log ${isOne ? 'directory' : 'directories'} ${say.listed(paths.map(say.quoted))}`;
   const back = dirs.every((dir) => dir.back !== null) ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
-  const states = statesWithOfflineReplica(cluster, broker).filter(({ state }) => back === null || isAfter(back, state.since));
+  const states = statesWithOfflineReplica(model, broker).filter(({ state }) => back === null || isAfter(back, state.since));
   const partitions = new Set(states.map(({ partition }) => partition));
-  const outOfSync = outOfSyncPeriods(cluster).filter((period) => period.broker === broker && partitions.has(period.partition));
-  const errors = failuresOf(cluster).filter((failure) => failure.code === KAFKA_STORAGE_ERROR && failure.broker === broker);
+  const outOfSync = outOfSyncPeriods(model).filter((period) => period.broker === broker && partitions.has(period.partition));
+  const errors = failuresOf(model).filter((failure) => failure.code === KAFKA_STORAGE_ERROR && failure.broker === broker);
   return {
     title: message`${names} of ${say.broker(broker)} ${isOne ? 'was' : 'were'} offline`,
     text: [
-      message`in DescribeLogDirs, ${say.listener(cluster, origin.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
+      message`in DescribeLogDirs, ${say.listener(model, origin.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
       partitions.size > 0 && message`the broker is listed as an offline replica of ${say.partitions([...partitions])}`,
       back === null
         ? message`the broker is running, but a failed directory stays offline until the broker is restarted`
@@ -60,10 +60,10 @@ function describe(cluster: Cluster, broker: Broker, dirs: NonEmpty<OfflineLogDir
 }
 
 /** The states that list a broker's replica as offline (KIP-112), except while the whole broker was down. */
-function statesWithOfflineReplica(cluster: Cluster, { nodeId, clusterId }: Broker) {
+function statesWithOfflineReplica(model: Model, { nodeId, clusterId }: Broker) {
   if (nodeId === null) return [];
-  return partitionHistories(cluster)
+  return partitionHistories(model)
     .filter(({ partition }) => partition.topic.clusterId === clusterId)
     .flatMap(({ partition, states }) => states.map((state) => ({ partition, state })))
-    .filter(({ state }) => state.offlineReplicas?.includes(nodeId) && outageBehind(cluster, nodeId, state) === undefined);
+    .filter(({ state }) => state.offlineReplicas?.includes(nodeId) && outageBehind(model, nodeId, state) === undefined);
 }

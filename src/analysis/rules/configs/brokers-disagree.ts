@@ -15,7 +15,7 @@ import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 
 export const brokersDisagree: Rule = {
   code: 'brokers-disagree',
@@ -32,8 +32,8 @@ export const brokersDisagree: Rule = {
       'Compare the brokers with kafka-dissect diff --left broker:1 --right broker:2. Choose the value with care, because a shorter ' +
       'retention or another cleanup.policy deletes records. Then align their defaults, or set the config on the topic.',
   },
-  *find(cluster) {
-    const all = [...cluster.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreements(cluster, resource)]);
+  *find(model) {
+    const all = [...model.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreements(model, resource)]);
     for (const alike of grouped(all, ({ key, sides }) => [sides[0].broker.clusterId, key, sides.map(({ entry }) => entry.value).sort()])) {
       const [{ resource, topic, key, sides }] = alike;
       const [one, other] = sides;
@@ -62,10 +62,10 @@ export const brokersDisagree: Rule = {
 type BrokerRun = Run & { readonly broker: Broker; readonly server: Server; readonly isOnly: boolean; readonly isLast: boolean };
 
 /** The configs of a topic on which brokers disagree, each with the runs of two such brokers. */
-function* disagreements(cluster: Cluster, resource: ConfigResource) {
+function* disagreements(model: Model, resource: ConfigResource) {
   const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));
   if (keys.size === 0) return;
-  const byBroker = [...descriptionsByBroker(cluster, resource)];
+  const byBroker = [...descriptionsByBroker(model, resource)];
   if (byBroker.length < 2) return;
   const all = byBroker.flatMap(([broker, descriptions]) =>
     [...runsOf(descriptions, (key) => keys.has(key) && !isSecretConfig(TOPIC, key)).values()].flatMap((runs) =>
@@ -81,7 +81,7 @@ function* disagreements(cluster: Cluster, resource: ConfigResource) {
     ),
   );
   const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));
-  const isOfKafka = ({ server }: BrokerRun) => kafkaServers(cluster).has(server);
+  const isOfKafka = ({ server }: BrokerRun) => kafkaServers(model).has(server);
   for (const [key, ofKey] of indexed(lasting, ({ entry }) => entry.key)) {
     const runs = ofKey.slice(0, 4 * LOOK_BACK);
     const opponentOf = (one: BrokerRun) =>
@@ -94,12 +94,11 @@ function* disagreements(cluster: Cluster, resource: ConfigResource) {
               heldUntil(one, other) &&
               heldUntil(other, one) &&
               (isAround(one, other) || isAround(other, one) || [one, other].every(isOfKafka)))) &&
-          isOneCluster(cluster, one.server, other.server),
+          isOneCluster(model, one.server, other.server),
       );
     const one = runs.find(opponentOf);
     const other = one && opponentOf(one);
-    if (one && other)
-      yield { resource, topic: topicOfConfig(cluster, { resource, server: one.server }), key, sides: [one, other] as const };
+    if (one && other) yield { resource, topic: topicOfConfig(model, { resource, server: one.server }), key, sides: [one, other] as const };
   }
 }
 

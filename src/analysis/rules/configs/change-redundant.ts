@@ -17,9 +17,9 @@ export const changeRedundant: Rule = {
       'If it fills the audit log, make the client compare before it writes, and spell each value as the broker describes it. If a ' +
       'change was intended, check the resource and the key.',
   },
-  *find(cluster) {
-    for (const changes of repeatsAmong(cluster.configs.changes(), cluster)) {
-      const finding = changeFinding(cluster, changes);
+  *find(model) {
+    for (const changes of repeatsAmong(model.configs.changes(), model)) {
+      const finding = changeFinding(model, changes);
       const [reloads, readBack] = [changes.filter(isReload), changes.map(readBackMessage).find(Boolean)];
       yield {
         ...finding,

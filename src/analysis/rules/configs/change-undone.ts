@@ -20,8 +20,8 @@ export const changeUndone: Rule = {
     routineWhen: 'Two scheduled jobs are meant to switch the value back and forth.',
     action: 'Agree on one value. If one of the clients is a reconciler, change the value in its desired state.',
   },
-  *find(cluster) {
-    for (const conflicts of grouped(conflictingWrites(cluster), ([one, other]) => [senderKeyOf(cluster, one), other?.by?.client.serial])) {
+  *find(model) {
+    for (const conflicts of grouped(conflictingWrites(model), ([one, other]) => [senderKeyOf(model, one), other?.by?.client.serial])) {
       const [original, undo = original] = conflicts[0];
       const changes = conflicts.flat();
       const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));
@@ -31,14 +31,14 @@ export const changeUndone: Rule = {
       const lastWrites = conflicts.map((series) => series.at(-1) ?? series[0]);
       const [lastAuthor, ...others] = unique(lastWrites, ({ by }) => by?.client);
       yield {
-        ...changeFinding(cluster, changes),
+        ...changeFinding(model, changes),
         title: message`two clients keep overwriting ${configsInShort(changes)}`,
         text: [
           message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
           message`${authorMessage(undo)} ${isUndone ? 'reverted' : 'replaced'} that client's changes ${say.times(count)}, the first time after ${delay}`,
           unconfirmedSentence(original) ?? unconfirmedSentence(undo),
           lastAuthor && others.length === 0 && message`the last of these changes was by ${say.client(lastAuthor)}`,
-          ...endSentences(cluster, lastWrites),
+          ...endSentences(model, lastWrites),
         ],
         count,
         harm: { kind: 'failed', count },

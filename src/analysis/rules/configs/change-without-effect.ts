@@ -24,7 +24,7 @@ import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { isMissing } from '../../inference/configs/outcomes.ts';
 import { interruptionAfter } from '../../inference/interruptions.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
 
@@ -48,32 +48,32 @@ export const changeWithoutEffect: Rule = {
       "override. If the key is right, check the broker's log and metadata lag, and whether a reconciler or a managed service " +
       'overrides it.',
   },
-  *find(cluster) {
-    const all = cluster.configs.changes();
+  *find(model) {
+    const all = model.configs.changes();
     const alike = (changes: readonly ConfigChange[], identity: (change: ConfigChange, misplaced: string | null) => unknown) =>
-      grouped(changes, (change) => [senderKeyOf(cluster, change), identity(change, misplacedText(change.resource.type, change.key))]);
+      grouped(changes, (change) => [senderKeyOf(model, change), identity(change, misplacedText(change.resource.type, change.key))]);
     // topic-differs reports the values that a new topic did not get.
     const notApplied = all.filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
     for (const changes of alike(notApplied, ({ key, from, to }, misplaced) => [key, misplaced ?? from.value, to.isSet])) {
       const [{ by, contradictedAt }] = changes;
       yield {
-        ...changeFinding(cluster, changes),
-        ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes, cluster)),
+        ...changeFinding(model, changes),
+        ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes, model)),
         // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
-        harm: by === null || mayBeUndoneUnseen(cluster, changes[0]) ? null : { kind: 'failed', count: changes.length },
+        harm: by === null || mayBeUndoneUnseen(model, changes[0]) ? null : { kind: 'failed', count: changes.length },
       };
     }
-    const missing = all.filter((change) => isMissing(change, cluster) && replicasAfter(change, cluster) === null);
+    const missing = all.filter((change) => isMissing(change, model) && replicasAfter(change, model) === null);
     for (const changes of alike(missing, ({ op }, misplaced) => [op === 'CREATE', misplaced]))
-      yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
-    yield* ignoredValues(cluster, notApplied);
+      yield { ...changeFinding(model, changes), ...describeMissing(changes) };
+    yield* ignoredValues(model, notApplied);
   },
 };
 
 /** The values that brokers describe but ignore, whenever they were set. `reported` already have a finding. */
-function* ignoredValues(cluster: Cluster, reported: readonly ConfigChange[]): Generator<Finding> {
+function* ignoredValues(model: Model, reported: readonly ConfigChange[]): Generator<Finding> {
   const reportedKeys = new Set(reported.map(({ key }) => key));
-  const ignored = [...cluster.configs.inEachCluster(BROKER)].flatMap(({ resource }) => {
+  const ignored = [...model.configs.inEachCluster(BROKER)].flatMap(({ resource }) => {
     const description = resource.descriptions.findLast(({ isComplete }) => isComplete !== null) ?? resource.descriptions.at(-1);
     if (description === undefined) return [];
     const { configs, server, first: at } = description;
@@ -84,11 +84,11 @@ function* ignoredValues(cluster: Cluster, reported: readonly ConfigChange[]): Ge
         : { resource, key: entry.key, source: entry.source, reason, server, at, by: null };
     });
   });
-  for (const alike of grouped(ignored, ({ server, source, reason }) => [clusterIdOf(cluster, server), source, reason])) {
+  for (const alike of grouped(ignored, ({ server, source, reason }) => [clusterIdOf(model, server), source, reason])) {
     const [{ source, reason }] = alike;
     const where = source === STATIC_BROKER_CONFIG ? 'in the properties file of' : 'for';
     yield {
-      ...changeFinding(cluster, alike),
+      ...changeFinding(model, alike),
       title: message`the value of ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
       text: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}, which is ignored because ${plain(reason)}`],
     };
@@ -104,14 +104,14 @@ function describeIgnored(changes: Changes) {
 }
 
 /** Whether the capture was interrupted between a change and the response with the old value. */
-function mayBeUndoneUnseen(cluster: Cluster, { server, notAfter, contradictedAt }: ConfigChange): boolean {
-  return elapsed(interruptionAfter(cluster, server, notAfter), contradictedAt) > 0;
+function mayBeUndoneUnseen(model: Model, { server, notAfter, contradictedAt }: ConfigChange): boolean {
+  return elapsed(interruptionAfter(model, server, notAfter), contradictedAt) > 0;
 }
 
 /** Describes changes after which a broker kept reporting the old value. */
-function describeContradicted(changes: Changes, cluster: Cluster) {
-  const { configs } = cluster;
-  const isDoubtful = mayBeUndoneUnseen(cluster, changes[0]);
+function describeContradicted(changes: Changes, model: Model) {
+  const { configs } = model;
+  const isDoubtful = mayBeUndoneUnseen(model, changes[0]);
   const [{ resource, key, from, to, isSecret, notAfter, contradictedAt, server }] = changes;
   const end = isSecret ? null : configs.valueAt(resource, key, undefined, server);
   const hasChangedSince = end !== null && !isSameValue(end.value, from.value);

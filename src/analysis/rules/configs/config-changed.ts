@@ -9,7 +9,7 @@ import { batchSentences, caveatSentences, configsInShort, keysInShort, verbOf } 
 import { type Batch, batches, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { alterations, conflictingWrites, cutsRetention, isHarmful, riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
 import { staticFinding } from './shared/static-finding.ts';
@@ -24,35 +24,33 @@ export const configChanged: Rule = {
     routineWhen: 'The change was planned, or it undoes an earlier one.',
     action: 'If trouble began at that time, ask whoever made the change.',
   },
-  find(cluster) {
-    const conflicting = new Set(conflictingWrites(cluster).flat());
-    const harmless = alterations(cluster).filter(
-      (change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, cluster),
-    );
-    const dynamic = batches(cluster, harmless).map((batch) =>
-      findingWithOutcome(cluster, batch.changes, {
+  find(model) {
+    const conflicting = new Set(conflictingWrites(model).flat());
+    const harmless = alterations(model).filter((change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, model));
+    const dynamic = batches(model, harmless).map((batch) =>
+      findingWithOutcome(model, batch.changes, {
         title: titleOf(batch),
         text: [
           ...batchSentences(batch),
-          remarkOn(batch.changes, cluster),
+          remarkOn(batch.changes, model),
           batch.changes.map(readBackMessage).find(Boolean),
           batch.changes.filter(isReload).map(effectMessage)[0],
-          ...caveatSentences(batch.changes, cluster),
+          ...caveatSentences(batch.changes, model),
         ],
       }),
     );
-    return [...dynamic, ...staticFindings(cluster)];
+    return [...dynamic, ...staticFindings(model)];
   },
 };
 
 /** One finding for each cluster: a rolling restart may change many keys of many brokers. */
-function staticFindings(cluster: Cluster): Finding[] {
-  const harmless = staticChanges(cluster).filter(
-    ({ changes }) => riskOf(changes[0], cluster) === null && !changes.some((change) => cutsRetention(change, cluster)),
+function staticFindings(model: Model): Finding[] {
+  const harmless = staticChanges(model).filter(
+    ({ changes }) => riskOf(changes[0], model) === null && !changes.some((change) => cutsRetention(change, model)),
   );
-  return grouped(harmless, ({ changes }) => clusterIdOf(cluster, changes[0].server)).map((values) => {
+  return grouped(harmless, ({ changes }) => clusterIdOf(model, changes[0].server)).map((values) => {
     const keys = keysInShort(values.map(({ changes }) => changes[0]));
-    return staticFinding(cluster, values, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });
+    return staticFinding(model, values, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });
   });
 }
 
@@ -69,8 +67,8 @@ function titleOf({ changes, parts }: Batch): Message {
   return message`${config} was ${verbOf(changes)}${value && !isSameValue(from.value, to.value) ? message` to ${value}` : ''}`;
 }
 
-function remarkOn(changes: Changes, cluster: Cluster): Message | null {
-  const replicas = changes.every((change) => replicasAfter(change, cluster)) && replicasAfter(changes[0], cluster);
+function remarkOn(changes: Changes, model: Model): Message | null {
+  const replicas = changes.every((change) => replicasAfter(change, model)) && replicasAfter(changes[0], model);
   if (replicas) {
     const before = replicas.before !== null && changes.length === 1 ? message` instead of ${say.number(replicas.before)}` : '';
     return message`a later Metadata response listed ${say.counted(replicas.after, 'replica')}${before}`;

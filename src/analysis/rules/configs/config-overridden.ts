@@ -17,7 +17,7 @@ import {
 } from '../../findings/wording/config-changes.ts';
 import { alterations } from '../../inference/configs/config-harm.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { changeFinding } from './shared/change-finding.ts';
 
 export const configOverridden: Rule = {
@@ -33,9 +33,9 @@ export const configOverridden: Rule = {
       'with a shorter retention. For other topics, ask their owner first, because a shorter retention or another cleanup.policy ' +
       'deletes records. Delete or change an override only if the default suits that topic.',
   },
-  *find(cluster) {
-    const altered = new Set(alterations(cluster));
-    const standing = cluster.configs
+  *find(model) {
+    const altered = new Set(alterations(model));
+    const standing = model.configs
       .changes()
       .filter(
         (change) => change.resource.type === BROKER && !change.next && !change.isUndo && (altered.has(change) || change.op === 'DELETE'),
@@ -43,19 +43,19 @@ export const configOverridden: Rule = {
     const defaultOf = ({ key, resource, server, to }: ConfigChange) => [
       key,
       isClusterDefault(resource),
-      clusterIdOf(cluster, server),
+      clusterIdOf(model, server),
       to.isSet,
     ];
     for (const all of grouped(standing, defaultOf)) {
       const [change] = all;
       const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
-      for (const overrides of overridesOf(change, cluster)) yield describe(cluster, changes, overrides);
+      for (const overrides of overridesOf(change, model)) yield describe(model, changes, overrides);
     }
   },
 };
 
 /** `changes` set or deleted a default on brokers, and `overrides` are the topics or brokers whose own value takes precedence. */
-function describe(cluster: Cluster, changes: readonly ConfigChange[], overrides: readonly Override[]): Finding {
+function describe(model: Model, changes: readonly ConfigChange[], overrides: readonly Override[]): Finding {
   const [change, { key }] = [changes[0] as ConfigChange, overrides[0] as Override];
   const [isDeleted, wanted] = [change.op === 'DELETE', change.to.value ?? ''];
   const needsOverride =
@@ -64,7 +64,7 @@ function describe(cluster: Cluster, changes: readonly ConfigChange[], overrides:
     ? message`deleted ${configsMessage(changes)}`
     : message`set ${configsMessage(changes)} to ${valueMessage(change.key, wanted)}`;
   return {
-    ...changeFinding(cluster, changes, { resources: overrides, keys: [key] }),
+    ...changeFinding(model, changes, { resources: overrides, keys: [key] }),
     evidence: { view: 'timeline', configKey: key },
     title: message`${isDeleted ? 'deleting the' : 'the new'} default of ${say.configKey(change.key)} has no effect on ${resourcesInShort(overrides)}`,
     text: [

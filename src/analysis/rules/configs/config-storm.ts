@@ -19,8 +19,8 @@ export const configStorm: Rule = {
     routineWhen: 'The cluster is small enough not to notice.',
     action: "Lengthen the tool's refresh interval, or have it ask for fewer keys.",
   },
-  *find(cluster) {
-    const { requests, capture } = cluster;
+  *find(model) {
+    const { requests, capture } = model;
     const minutes = elapsed(capture.start, capture.end) / 60_000;
     for (const [clientId, client] of requests.configClients) {
       const { addresses: hosts, principals } = client;
@@ -40,7 +40,7 @@ export const configStorm: Rule = {
             : message`every request ${client.decoded < client.requests ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`,
           hosts.length >= MAX_LISTED_PER_CLIENT && plain('further hosts were not counted'),
         ],
-        about: { clients, ...(hasSeveralClusters(cluster) && { servers: client.servers }) },
+        about: { clients, ...(hasSeveralClusters(model) && { servers: client.servers }) },
         count: client.requests,
         first: client.first,
         last: client.last,

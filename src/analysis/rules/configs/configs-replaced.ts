@@ -19,15 +19,15 @@ export const configsReplaced: Rule = {
     routineWhen: 'The resource had no other overrides, or the client holds the whole desired state.',
     action: 'Compare the configs with what they should be, and move the client to IncrementalAlterConfigs (KIP-339).',
   },
-  *find(cluster) {
-    const resetting = new Set(cluster.configs.changes().flatMap(({ op, by }) => (op === 'RESET' ? [by] : [])));
-    const isBlind = (write: ConfigWrite) => !resetting.has(write) && !hasKnownOverrides(write, cluster);
-    const blind = cluster.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && isBlind(write));
+  *find(model) {
+    const resetting = new Set(model.configs.changes().flatMap(({ op, by }) => (op === 'RESET' ? [by] : [])));
+    const isBlind = (write: ConfigWrite) => !resetting.has(write) && !hasKnownOverrides(write, model);
+    const blind = model.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && isBlind(write));
     const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
-    for (const writes of grouped(blind, (by) => [senderKeyOf(cluster, { ...by, by }), by.principal, keysOf(by)])) {
+    for (const writes of grouped(blind, (by) => [senderKeyOf(model, { ...by, by }), by.principal, keysOf(by)])) {
       const [first] = writes;
       yield {
-        ...writeFinding(cluster, writes, keysOf(first)),
+        ...writeFinding(model, writes, keysOf(first)),
         title: message`AlterConfigs replaced all configs of ${resourcesInShort(writes)}`,
         text: [
           message`${say.actor(first)} ${replacementAction(writes, first.edits)}`,

@@ -23,18 +23,18 @@ export const configsReset: Rule = {
     routineWhen: 'The client holds the whole desired state, and the overrides were meant to go.',
     action: 'Set the lost values again, and move the client to IncrementalAlterConfigs (KIP-339).',
   },
-  *find(cluster) {
-    const resets = alterations(cluster).filter(({ op, from, to }) => op === 'RESET' && !isSameValue(from.value, to.value));
-    for (const { changes, parts } of batches(cluster, resets)) {
+  *find(model) {
+    const resets = alterations(model).filter(({ op, from, to }) => op === 'RESET' && !isSameValue(from.value, to.value));
+    for (const { changes, parts } of batches(model, resets)) {
       const [first] = changes;
       const named = changes.flatMap(({ by, key }) => (key === first.key ? (by?.edits ?? []) : []));
-      const isCut = changes.some((change) => cutsRetention(change, cluster));
-      const risk = changes.map((change) => riskOf(change, cluster)).find(Boolean);
+      const isCut = changes.some((change) => cutsRetention(change, model));
+      const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
       const isMeant = changes.every((change) => isDeliberateUndo(change, named));
       const lost = parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes);
       const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : plain('the default');
       yield {
-        ...findingWithOutcome(cluster, changes, {
+        ...findingWithOutcome(model, changes, {
           title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
           text: [
             message`${authorMessage(first)} ${replacementAction(changes, named)}`,

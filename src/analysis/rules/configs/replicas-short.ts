@@ -10,7 +10,7 @@ import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 
 const KEY = 'min.insync.replicas';
@@ -23,8 +23,8 @@ export const replicasShort: Rule = {
     routineWhen: 'The brokers run Kafka 3.7 or later, which requires no more in-sync replicas than the topic has (KAFKA-15583).',
     action: 'Add replicas. Lower min.insync.replicas instead only if fewer copies of acknowledged records are acceptable.',
   },
-  *find(cluster) {
-    for (const alike of grouped(shortTopics(cluster), ({ topic, replicas, required }) => [topic.clusterId, replicas, required.value])) {
+  *find(model) {
+    for (const alike of grouped(shortTopics(model), ({ topic, replicas, required }) => [topic.clusterId, replicas, required.value])) {
       const [{ resource, topic, server, replicas, required }] = alike;
       const topics = alike.map(({ topic }) => topic);
       const isOneSource = alike.every((each) => each.required.source === required.source);
@@ -35,7 +35,7 @@ export const replicasShort: Rule = {
         title: message`config ${say.configKey(KEY)} of ${resourcesInShort(alike)} exceeds the replication factor`,
         text: [
           message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
-          alike.some((each) => acceptedAcksAll(cluster, each.topic, each.required.at))
+          alike.some((each) => acceptedAcksAll(model, each.topic, each.required.at))
             ? message`a write with acks=all was still accepted, with only ${say.counted(replicas, 'replica')}: since Kafka 3.7, a leader requires no more replicas than the partition has`
             : plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
         ],
@@ -51,8 +51,8 @@ export const replicasShort: Rule = {
 };
 
 /** Whether the latest write that partition 0 accepted had acks=all, and came after `since`. */
-function acceptedAcksAll(cluster: Cluster, topic: Topic, since: PacketPosition): boolean {
-  const write = logsOf(cluster).get(topic.partition(0))?.producer;
+function acceptedAcksAll(model: Model, topic: Topic, since: PacketPosition): boolean {
+  const write = logsOf(model).get(topic.partition(0))?.producer;
   if (!write || !isAfter(write.first, since)) return false;
   return topic.flows.some(({ origin, acks }) => origin.client === write.client && acks === ACKS_ALL);
 }
@@ -64,10 +64,10 @@ function hasReplicas(topic: Topic, count: number): boolean {
   return true;
 }
 
-function* shortTopics(cluster: Cluster) {
-  const { configs } = cluster;
+function* shortTopics(model: Model) {
+  const { configs } = model;
   for (const { resource, server } of configs.inEachCluster(TOPIC)) {
-    const topic = topicOfConfig(cluster, { resource, server });
+    const topic = topicOfConfig(model, { resource, server });
     const partition = topic.stateOf(0);
     if (!partition?.replicas.length) continue;
     const replicas = partition.replicas.length;

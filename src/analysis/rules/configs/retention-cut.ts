@@ -23,12 +23,12 @@ export const retentionCut: Rule = {
       'If it was a mistake, restore the value at once. The check runs every log.retention.check.interval.ms, which is 5 minutes by ' +
       'default.',
   },
-  *find(cluster) {
-    const cuts = alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster));
-    for (const batch of batches(cluster, cuts)) {
+  *find(model) {
+    const cuts = alterations(model).filter((change) => change.op !== 'RESET' && cutsRetention(change, model));
+    for (const batch of batches(model, cuts)) {
       const { changes } = batch;
       yield {
-        ...findingWithOutcome(cluster, changes, {
+        ...findingWithOutcome(model, changes, {
           title: titleOf(batch),
           text: [...batchSentences(batch, 'cut'), consequenceOf(changes)],
           afterUndo: AFTER_UNDO,
@@ -36,12 +36,12 @@ export const retentionCut: Rule = {
         ...harmOf(changes),
       };
     }
-    for (const value of staticChanges(cluster)) {
+    for (const value of staticChanges(model)) {
       const { changes } = value;
-      if (!changes.some((change) => cutsRetention(change, cluster))) continue;
+      if (!changes.some((change) => cutsRetention(change, model))) continue;
       const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${valuesMessage(changes[0])}`;
       const consequence = consequenceOf([changes[0]]);
-      yield { ...staticFinding(cluster, [value], { titleOf, consequence, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
+      yield { ...staticFinding(model, [value], { titleOf, consequence, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
     }
   },
 };

@@ -24,30 +24,30 @@ export const safetyLowered: Rule = {
       'check that every ISR is that large, or writes will fail.',
   },
   causedBy: ['change-broke-requests'],
-  *find(cluster) {
-    const notReset = alterations(cluster).filter(({ op }) => op !== 'RESET');
-    for (const [risk, risky] of indexed(notReset, (change) => riskOf(change, cluster))) {
+  *find(model) {
+    const notReset = alterations(model).filter(({ op }) => op !== 'RESET');
+    for (const [risk, risky] of indexed(notReset, (change) => riskOf(change, model))) {
       if (risk === null) continue;
-      for (const batch of batches(cluster, risky)) {
+      for (const batch of batches(model, risky)) {
         const { changes } = batch;
         yield {
-          ...findingWithOutcome(cluster, changes, {
+          ...findingWithOutcome(model, changes, {
             title: message`${risk.title} for ${resourcesInShort(changes)}`,
             text: [...batchSentences(batch), risk.consequence],
             afterUndo: AFTER_UNDO,
           }),
-          explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
+          explainedBy: changes.every((change) => blamedChanges(model).has(change)) ? changes : [],
           harm: { kind: 'data-at-risk', count: changes.length },
         };
       }
     }
-    for (const value of staticChanges(cluster)) {
+    for (const value of staticChanges(model)) {
       const { changes } = value;
-      const risk = riskOf(changes[0], cluster);
+      const risk = riskOf(changes[0], model);
       if (risk === null) continue;
       const titleOf = (brokers: Message) => message`${risk.title} for ${brokers}`;
       yield {
-        ...staticFinding(cluster, [value], { titleOf, consequence: risk.consequence, afterUndo: AFTER_UNDO }),
+        ...staticFinding(model, [value], { titleOf, consequence: risk.consequence, afterUndo: AFTER_UNDO }),
         harm: { kind: 'data-at-risk', count: changes.length },
       };
     }

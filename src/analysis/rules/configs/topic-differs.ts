@@ -19,7 +19,7 @@ import { resourcesInShort, resourcesMessage } from '../../findings/wording/confi
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { writeFinding } from './shared/change-finding.ts';
 import { controllerDefaultFindings } from './shared/controller-defaults.ts';
 
@@ -54,8 +54,8 @@ export const topicDiffers: Rule = {
       'More partitions move keys, and can stop Kafka Streams and Connect. Then alter the topic, or correct the client. Do not ' +
       'delete the topic, because its records would be lost.',
   },
-  *find(cluster) {
-    for (const alike of mismatches(cluster)) {
+  *find(model) {
+    for (const alike of mismatches(model)) {
       const [{ differences }] = alike;
       const writes = inOrder(alike.flatMap(({ repeats }) => repeats));
       const first = writes[0] as ConfigWrite;
@@ -66,7 +66,7 @@ export const topicDiffers: Rule = {
       const setting = differences.length === 1 ? (differences[0] as Difference).setting : plain('settings');
       const isLater = differences.every((each) => each.isDescribedLater);
       yield {
-        ...writeFinding(cluster, writes, keys),
+        ...writeFinding(model, writes, keys),
         title: isLater
           ? message`${resourcesInShort(writes)} did not report the ${setting} that CreateTopics asked for`
           : message`CreateTopics did not give ${resourcesInShort(writes)} the requested ${setting}`,
@@ -82,13 +82,13 @@ export const topicDiffers: Rule = {
         ...(keys.length === 0 && { evidence: requestsLike(first) }),
       };
     }
-    yield* controllerDefaultFindings(cluster);
+    yield* controllerDefaultFindings(model);
   },
 };
 
 /** The CreateTopics requests whose topics differ from what was requested, grouped by client and by the differences. */
-function mismatches(cluster: Cluster) {
-  const found = [...cluster.configs.resources(TOPIC)].flatMap(({ writes }) => {
+function mismatches(model: Model) {
+  const found = [...model.configs.resources(TOPIC)].flatMap(({ writes }) => {
     const creations = writes.filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
     const requests = grouped(creations, ({ client, errorCode, edits, layout, server }) => [
       client.serial,
@@ -99,21 +99,21 @@ function mismatches(cluster: Cluster) {
     ]);
     // An application may repeat the same request many times. Only the first is compared.
     return requests.flatMap((repeats) => {
-      const differences = [...configDifferences(repeats[0], cluster), ...layoutDifferences(repeats[0], cluster)];
+      const differences = [...configDifferences(repeats[0], model), ...layoutDifferences(repeats[0], model)];
       return differences.length === 0 ? [] : { repeats, differences };
     });
   });
   return grouped(found, ({ repeats: [{ server, client, errorCode }], differences }) => [
-    [clusterIdOf(cluster, server), client.serial, errorCode],
+    [clusterIdOf(model, server), client.serial, errorCode],
     differences.map(({ sentence, losesRecords }) => [messageText(sentence), losesRecords]),
   ]);
 }
 
-function* configDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
-  const { configs } = cluster;
+function* configDifferences(write: ConfigWrite, model: Model): Generator<Difference> {
+  const { configs } = model;
   const { resource, edits, created, client, first, last, server } = write;
   for (const { key, value } of edits) {
-    const later = isAccepted(write) && !created?.get(key) ? firstContradiction(write, key, cluster) : undefined;
+    const later = isAccepted(write) && !created?.get(key) ? firstContradiction(write, key, model) : undefined;
     const found = isAccepted(write) ? (later?.configs ?? created)?.get(key) : configs.valueAt(resource, key, last, server);
     if (value === null || !found?.value || isSameValue(found.value, value) || isSecretConfig(resource.type, key)) continue;
     // A reconciler alters the existing topic afterwards, so the difference is only temporary.
@@ -138,15 +138,15 @@ function* configDifferences(write: ConfigWrite, cluster: Cluster): Generator<Dif
 }
 
 /** The first description of a new topic with this key, if no broker ever confirmed the value that CreateTopics asked for. */
-function firstContradiction(write: ConfigWrite, key: string, cluster: Cluster): ResourceDescription | undefined {
+function firstContradiction(write: ConfigWrite, key: string, model: Model): ResourceDescription | undefined {
   const { resource, server, last } = write;
   if (
-    !contradictedChanges(cluster)
+    !contradictedChanges(model)
       .get(write)
       ?.some((change) => change.key === key)
   )
     return undefined;
-  return cluster.configs.get(TOPIC, resource.name, server)?.descriptions.find((each) => isAfter(each.first, last) && each.configs.get(key));
+  return model.configs.get(TOPIC, resource.name, server)?.descriptions.find((each) => isAfter(each.first, last) && each.configs.get(key));
 }
 
 const contradictedChanges = derived(({ configs }) =>
@@ -158,18 +158,18 @@ const contradictedChanges = derived(({ configs }) =>
 
 /** The topics whose partitions or replicas were changed, or that were deleted. Their last known layout says nothing about earlier ones. */
 const reshapedTopics = derived(
-  (cluster) =>
+  (model) =>
     new Set([
-      ...adminOperations(cluster).flatMap((each) => ('topic' in each && RESHAPINGS.has(each.kind) ? each.topic : [])),
-      ...unrequestedIncreases(cluster).map(({ topic }) => topic),
+      ...adminOperations(model).flatMap((each) => ('topic' in each && RESHAPINGS.has(each.kind) ? each.topic : [])),
+      ...unrequestedIncreases(model).map(({ topic }) => topic),
     ]),
 );
 
-function* layoutDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
+function* layoutDifferences(write: ConfigWrite, model: Model): Generator<Difference> {
   const { layout } = write;
   if (layout === null) return;
-  const existing = isAccepted(write) ? null : topicOfConfig(cluster, write);
-  if (existing && reshapedTopics(cluster).has(existing)) return;
+  const existing = isAccepted(write) ? null : topicOfConfig(model, write);
+  if (existing && reshapedTopics(model).has(existing)) return;
   const [partitions, replicas] = existing
     ? [existing.partitionCount, existing.stateOf(0)?.replicas.length]
     : [layout.givenPartitions, layout.givenReplicas];

@@ -12,7 +12,7 @@ import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { SeenIds } from '../../model/bootstraps.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 const wrongBroker = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 
@@ -30,20 +30,20 @@ export const addressShared: Rule = {
       'First make each broker reachable at an address of its own, which its certificate covers. Then put that address into ' +
       'advertised.listeners.',
   },
-  *find(cluster) {
-    const { brokersAt, clustersAt } = cluster.bootstraps;
-    for (const { address, brokers, origin } of sharedAddressesOf(cluster)) yield advertisedBySeveral(cluster, address, brokers, origin);
+  *find(model) {
+    const { brokersAt, clustersAt } = model.bootstraps;
+    for (const { address, brokers, origin } of sharedAddressesOf(model)) yield advertisedBySeveral(model, address, brokers, origin);
     // An address whose broker was replaced also shows two ids, but they don't alternate.
     for (const [server, observations] of brokersAt)
-      if (observations.alternates) yield leadsToSeveral(cluster, server, 'broker', observations);
+      if (observations.alternates) yield leadsToSeveral(model, server, 'broker', observations);
     for (const [server, observations] of clustersAt)
-      if (observations.alternates) yield leadsToSeveral(cluster, server, 'cluster', observations);
+      if (observations.alternates) yield leadsToSeveral(model, server, 'cluster', observations);
   },
 };
 
-function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonly Broker[], origin: Origin): Finding {
+function advertisedBySeveral(model: Model, address: string, brokers: readonly Broker[], origin: Origin): Finding {
   const { server } = origin;
-  const misdirected = failuresOf(cluster).filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
+  const misdirected = failuresOf(model).filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
   const count = countResponses(misdirected);
   const errors = unique(misdirected, ({ code }) => code);
   return {
@@ -52,7 +52,7 @@ function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonl
       message`${say.brokers(brokers)} ${brokers.length === 2 ? 'both' : 'all'} advertise ${say.endpoint(address)}, but each broker needs an address of its own`,
       count > 0 && message`${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
     ],
-    about: { brokers, servers: [server, serverAt(cluster, address)], errors },
+    about: { brokers, servers: [server, serverAt(model, address)], errors },
     count: brokers.length,
     ...spanOf([origin, ...misdirected]),
     server,
@@ -62,8 +62,8 @@ function advertisedBySeveral(cluster: Cluster, address: string, brokers: readonl
   };
 }
 
-function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'cluster', { ids }: SeenIds): Finding {
-  const brokers = kind === 'broker' ? brokersDescribedAt(cluster, server) : [];
+function leadsToSeveral(model: Model, server: Server, kind: 'broker' | 'cluster', { ids }: SeenIds): Finding {
+  const brokers = kind === 'broker' ? brokersDescribedAt(model, server) : [];
   const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
   return {
     title: message`address ${say.server(server)} is shared by ${say.counted(ids.length, kind)}`,

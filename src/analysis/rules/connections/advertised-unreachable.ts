@@ -13,8 +13,8 @@ import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isNotAccepted } from '../../inference/brokers/stops.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
 /** A client that can't reach a broker requests metadata again within seconds. Other clients wait for minutes (`metadata.max.age.ms`). */
@@ -38,46 +38,46 @@ export const advertisedUnreachable: Rule = {
       'If brokers or other clients rely on the advertised address, add a listener for these clients. Otherwise set ' +
       'advertised.listeners to an address that they can resolve and reach.',
   },
-  *find(cluster) {
-    const { unfinished, lookups } = cluster.bootstraps;
+  *find(model) {
+    const { unfinished, lookups } = model.bootstraps;
     // A local caching resolver responds to a loopback address.
     const lookupOf = ({ origin, advertised: [first] }: Bootstrap) =>
       [origin.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(first?.host ?? '')}`)).find(Boolean);
     const byLookup = indexed(unfinished.values(), lookupOf);
     for (const group of grouped(lookups.failures.values(), ({ origin }) => origin.server)) {
       const waiting = group.flatMap((lookup) => byLookup.get(lookup) ?? []);
-      yield unresolved(cluster, group, waiting);
+      yield unresolved(model, group, waiting);
     }
-    const stranded = byLookup.get(undefined)?.filter((each) => neverLeftBootstrap(cluster, each)) ?? [];
-    for (const group of grouped(stranded, ({ origin, advertised }) => [origin.server, advertised])) yield neverConnected(cluster, group);
+    const stranded = byLookup.get(undefined)?.filter((each) => neverLeftBootstrap(model, each)) ?? [];
+    for (const group of grouped(stranded, ({ origin, advertised }) => [origin.server, advertised])) yield neverConnected(model, group);
   },
 };
 
 /** The servers to which each host sent Produce or Fetch. */
-const usedServers = derived((cluster) => {
-  const byHost = indexed(flowsOf(cluster), ({ origin }) => origin.client.host);
+const usedServers = derived((model) => {
+  const byHost = indexed(flowsOf(model), ({ origin }) => origin.client.host);
   return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ origin }) => origin.server)]));
 });
 
 /** The servers to which a host sent Produce or Fetch, in the cluster of a bootstrap server. */
-function serversUsedBy(cluster: Cluster, host: string, bootstrapServer: Server): Server[] {
-  return (usedServers(cluster).get(host) ?? []).filter((server) => mayBeOneCluster(cluster, server, bootstrapServer));
+function serversUsedBy(model: Model, host: string, bootstrapServer: Server): Server[] {
+  return (usedServers(model).get(host) ?? []).filter((server) => mayBeOneCluster(model, server, bootstrapServer));
 }
 
 const acceptingAddresses = derived(
-  (cluster) => new Set(tcpConnections(cluster).flatMap(({ answer, server }) => (answer === 'accepted' ? server.address : []))),
+  (model) => new Set(tcpConnections(model).flatMap(({ answer, server }) => (answer === 'accepted' ? server.address : []))),
 );
 
-function neverLeftBootstrap(cluster: Cluster, bootstrap: Bootstrap): boolean {
+function neverLeftBootstrap(model: Model, bootstrap: Bootstrap): boolean {
   const { origin, advertised, isRemote, requests, namesTopics, last } = bootstrap;
   const { client, server } = origin;
   if (advertised.length === 0) return false;
   const keepsAsking = requests >= MIN_REQUESTS && elapsed(origin.last, last) < requests * RETRY_MILLIS;
-  const used = serversUsedBy(cluster, client.host, server);
+  const used = serversUsedBy(model, client.host, server);
   if (hasOtherPort(bootstrap))
-    return keepsAsking && used.length === 0 && !advertised.some(({ address }) => acceptingAddresses(cluster).has(address));
+    return keepsAsking && used.length === 0 && !advertised.some(({ address }) => acceptingAddresses(model).has(address));
   // An advertised `localhost` can work through a forwarded port, but in that case some remote client gets past its bootstrap.
-  if (advertised.every(({ isLoopback }) => isLoopback)) return isRemote && !cluster.bootstraps.reached.has(server);
+  if (advertised.every(({ isLoopback }) => isLoopback)) return isRemote && !model.bootstraps.reached.has(server);
   // If another client on the host uses this listener, the names do resolve there, and this client is only a probe.
   const isReachable = used.some((each) => advertised.some(({ port }) => port === each.port));
   return keepsAsking && namesTopics && !isReachable && advertised.every(({ isName }) => isName);
@@ -89,13 +89,11 @@ function hasOtherPort({ origin: { server }, advertised, isRemote }: Bootstrap): 
 }
 
 /** The connection attempts that failed at addresses which never accepted one, by the client's host. */
-const failedAttempts = derived((cluster) =>
+const failedAttempts = derived((model) =>
   indexed(
-    tcpConnections(cluster).filter(
+    tcpConnections(model).filter(
       (each) =>
-        isNotAccepted(each) &&
-        !acceptingAddresses(cluster).has(each.server.address) &&
-        cluster.servers.of(each.server).lastResponse === null,
+        isNotAccepted(each) && !acceptingAddresses(model).has(each.server.address) && model.servers.of(each.server).lastResponse === null,
     ),
     // A connection to a loopback address comes from one too, whatever address the client has for other servers.
     ({ host, server }) => (server.isLoopback ? LOOPBACK : host),
@@ -103,25 +101,25 @@ const failedAttempts = derived((cluster) =>
 );
 
 /** The failed attempts of some hosts to reach the advertised brokers. Names aren't resolved, so there the port decides. */
-function attemptsToReach(cluster: Cluster, { advertised }: Bootstrap, hosts: readonly string[]): Connection[] {
+function attemptsToReach(model: Model, { advertised }: Bootstrap, hosts: readonly string[]): Connection[] {
   const mayLeadToLoopback = advertised.some(({ isLoopback, isName }) => isLoopback || isName);
   return [...hosts, ...(mayLeadToLoopback ? [LOOPBACK] : [])]
-    .flatMap((host) => failedAttempts(cluster).get(host) ?? [])
-    .filter(({ server }) => isAdvertised(cluster, server) || advertised.some(({ isName, port }) => isName && port === server.port));
+    .flatMap((host) => failedAttempts(model).get(host) ?? [])
+    .filter(({ server }) => isAdvertised(model, server) || advertised.some(({ isName, port }) => isName && port === server.port));
 }
 
-function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
+function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
   const [{ origin, advertised }] = group;
   const clients = group.map((each) => each.origin.client);
   const hosts = unique(clients, ({ host }) => host);
   const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
   const isPortWrong = hasOtherPort(group[0]);
   const isLoopback = !isPortWrong && advertised.every((each) => each.isLoopback);
-  const attempts = attemptsToReach(cluster, group[0], hosts);
+  const attempts = attemptsToReach(model, group[0], hosts);
   return {
     title: message`${clientsInBrief(clients)} reached the bootstrap server, but not the advertised brokers`,
     text: [
-      message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
+      message`${say.listener(model, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
       message`${say.clients(clients)} got these addresses, but the capture shows no request beyond bootstrapping`,
       isLoopback && message`for a client on ${say.hosts(hosts)}, a loopback address means its own host, not the broker's`,
       attempts.length > 0 &&
@@ -130,19 +128,19 @@ function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
     probableCause: isPortWrong
       ? message`the advertised port is wrong, since the server responded on another one`
       : !isLoopback && message`${say.hosts(hosts)} cannot reach the brokers by the advertised ${say.plural(advertised.length, 'name')}`,
-    about: { servers: [origin.server, ...advertised.map(({ address }) => serverAt(cluster, address))], clients, hosts },
+    about: { servers: [origin.server, ...advertised.map(({ address }) => serverAt(model, address))], clients, hosts },
     showValuesOf,
     count: group.length,
     ...spanOf(group.map((each) => each.origin.last)),
     ...sentBy(origin),
     evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
-    harm: { kind: 'blocked', clients: group.length, millis: elapsed(origin.last, cluster.capture.end) },
+    harm: { kind: 'blocked', clients: group.length, millis: elapsed(origin.last, model.capture.end) },
     subjects: attempts,
-    until: cluster.capture.end,
+    until: model.capture.end,
   };
 }
 
-function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: readonly Bootstrap[]): Finding {
+function unresolved(model: Model, group: NonEmpty<FailedLookup>, waiting: readonly Bootstrap[]): Finding {
   const { origin } = waiting[0] ?? group[0];
   const { first, last } = spanOf(group);
   const count = sumOf(group, (each) => each.count);
@@ -150,8 +148,8 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
   const errors = say.listed(group.map(({ error }) => plain(error)));
   // A consumer may reach its coordinator, so its bootstrap counts as finished even if it is stuck.
   const idle = hosts
-    .filter((host) => serversUsedBy(cluster, host, origin.server).length === 0)
-    .flatMap((host) => cluster.network.useOf(host, origin.server)?.clients ?? []);
+    .filter((host) => serversUsedBy(model, host, origin.server).length === 0)
+    .flatMap((host) => model.network.useOf(host, origin.server)?.clients ?? []);
   const stuck = [...new Set([...waiting.map((each) => each.origin.client), ...idle])];
   // On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is harmless.
   const isHarmful = stuck.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
@@ -159,7 +157,7 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
   return {
     title: message`${say.hostsInBrief(hosts)} cannot resolve ${which}`,
     text: [
-      message`${say.listener(cluster, origin.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
+      message`${say.listener(model, origin.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
       message`DNS responded to ${say.hosts(hosts)} with ${errors} ${say.times(count)} (packet ${first.number})`,
       stuck.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuck)}`,
     ],
@@ -169,6 +167,6 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
     ...spanOf([origin.last, first, last]),
     ...(waiting.length > 0 ? sentBy(origin) : { server: origin.server }),
     evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
-    harm: isHarmful ? { kind: 'blocked', clients: stuck.length, millis: elapsed(first, cluster.capture.end) } : null,
+    harm: isHarmful ? { kind: 'blocked', clients: stuck.length, millis: elapsed(first, model.capture.end) } : null,
   };
 }

@@ -14,7 +14,7 @@ import {
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
 
 /** The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. */
@@ -38,17 +38,17 @@ export const apiNotOffered: Rule = {
     routineWhen: "No tool needs the broker's configs.",
     action: "Use the tools of the broker's release, or the service's own way to read and change configs.",
   },
-  *find(cluster) {
-    for (const { server, offer } of cluster.servers.states.values()) {
+  *find(model) {
+    for (const { server, offer } of model.servers.states.values()) {
       if (!offer?.versions.has(METADATA) || offer.versions.has(DESCRIBE_CONFIGS)) continue;
       const missing = [DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS].filter((apiKey) => !offer.versions.has(apiKey));
       yield {
-        title: message`${say.listener(cluster, server, 'short')} has no DescribeConfigs API`,
+        title: message`${say.listener(model, server, 'short')} has no DescribeConfigs API`,
         text: [
-          message`${say.listener(cluster, server)} does not offer ${say.listed(missing.map(say.api))}`,
+          message`${say.listener(model, server)} does not offer ${say.listed(missing.map(say.api))}`,
           message`its ApiVersions response lists ${say.counted(offer.versions.size, 'other API')}`,
         ],
-        about: atServers(cluster, [server]),
+        about: atServers(model, [server]),
         count: 1,
         first: offer.at,
         last: offer.at,
@@ -56,7 +56,7 @@ export const apiNotOffered: Rule = {
         evidence: { view: 'lines', apis: [API_VERSIONS], server },
       };
     }
-    yield* missingVersions(cluster);
+    yield* missingVersions(model);
   },
 };
 
@@ -67,11 +67,11 @@ function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: 
 }
 
 /** Brokers are often older than their clients, so that is reported only for a client that then asked for nothing. */
-function missingVersions(cluster: Cluster): Finding[] {
-  const idle = [...cluster.profiles.all()].filter(hasAskedNothing);
-  if (idle.length === 0 || !wouldShowAllBrokers(cluster)) return [];
+function missingVersions(model: Model): Finding[] {
+  const idle = [...model.profiles.all()].filter(hasAskedNothing);
+  if (idle.length === 0 || !wouldShowAllBrokers(model)) return [];
   const gaps = idle.flatMap(({ software, lifeCycle: { latest: origin } }) => {
-    const { offer } = cluster.servers.of(origin.server);
+    const { offer } = model.servers.of(origin.server);
     if (!offer?.versions.has(DESCRIBE_CONFIGS)) return [];
     const need = NEEDED_VERSIONS.find(
       ({ apiKey, version, release }) =>
@@ -92,14 +92,14 @@ function missingVersions(cluster: Cluster): Finding[] {
     const [api, offered] = [say.api(need.apiKey), offer.versions.get(need.apiKey)];
     const lack = offered ? message`offers ${api} only up to version ${offered.max}` : message`does not offer ${api}`;
     return findingFrom(origins, {
-      title: message`${say.listener(cluster, server, 'short')} ${lack}`,
+      title: message`${say.listener(model, server, 'short')} ${lack}`,
       text: [
         message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
         message`since ${plain(need.release)}, the Java client needs version ${need.version} of ${api} to ${plain(need.purpose)}`,
         message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
         message`so the capture cannot show whether the client made that call`,
       ],
-      about: atServers(cluster, [server]),
+      about: atServers(model, [server]),
       ...spanOf([offer.at, ...origins]),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },
     });

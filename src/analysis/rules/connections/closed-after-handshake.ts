@@ -22,16 +22,16 @@ export const closedAfterHandshake: Rule = {
     routineWhen: 'The server is not a Kafka broker, and closes the connection after each response.',
     action: 'Look for "Failed authentication" in the broker\'s log. Check the client\'s credentials, sasl.mechanism and certificate.',
   },
-  find(cluster) {
-    const dismissed = unexplainedTls(cluster, 'dismissed').filter(({ server }) => !hasForeignPort(server.address));
-    return perServer(cluster, dismissed, ({ server, briefHosts, clients, connections }, group) => {
+  find(model) {
+    const dismissed = unexplainedTls(model, 'dismissed').filter(({ server }) => !hasForeignPort(server.address));
+    return perServer(model, dismissed, ({ server, briefHosts, clients, connections }, group) => {
       const mayHaveLoggedIn = maxOf(group, ({ responses }) => responses) > HANDSHAKE_RESPONSES;
       return {
         title: message`${briefHosts} lost ${connections} right after the TLS handshake`,
         text: [
           message`${connections} from ${clients} to ${server} ended ${mayHaveLoggedIn ? 'after the TLS handshake and a few small messages' : 'as soon as the TLS handshake was complete'}`,
           message`without TLS keys, only sizes and times are known`,
-          ...comparedConnections(cluster, group),
+          ...comparedConnections(model, group),
         ],
         probableCause: mayHaveLoggedIn ? message`the SASL login failed` : message`the server rejected the client certificate`,
       };

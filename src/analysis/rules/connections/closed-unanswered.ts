@@ -7,7 +7,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { type Closing, closedFor } from './shared/closings.ts';
 
 /** More than a default batch (`batch.size`). */
@@ -39,23 +39,23 @@ export const closedUnanswered: Rule = {
     action: "Read the server's log at that time. Only the log gives the reason for certain.",
   },
   causedBy: ['proxy-header'],
-  *find(cluster) {
-    yield* closedFor(cluster, 'too-large', (group) => ({
+  *find(model) {
+    yield* closedFor(model, 'too-large', (group) => ({
       occasion: message`on receiving a request of ${sizeOf(group)}`,
       cause: [],
       probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
       showValuesOf,
     }));
-    const silent = closedFor(cluster, 'not-kafka', ([{ origin }]) => ({
+    const silent = closedFor(model, 'not-kafka', ([{ origin }]) => ({
       occasion: message`without sending any data`,
       cause: [message`the capture has no Kafka response from that address`],
-      probableCause: usesTls(cluster, origin.server)
+      probableCause: usesTls(model, origin.server)
         ? message`the listener requires TLS, which other connections to it use`
         : origin.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`,
     }));
     // If the server is a proxy, the finding about its own connections to a broker explains these.
     for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
-    yield* closedFor(cluster, 'idle', (group) => {
+    yield* closedFor(model, 'idle', (group) => {
       const idle = say.atLeast(
         group.map(({ answeredAt, origin }) => elapsed(answeredAt, origin.first)),
         say.duration,
@@ -66,13 +66,13 @@ export const closedUnanswered: Rule = {
         probableCause: message`an idle timeout had expired`,
       };
     });
-    yield* closedFor(cluster, 'stale', (group) => ({
+    yield* closedFor(model, 'stale', (group) => ({
       occasion: message`that began before the capture`,
       cause: [
         message`the capture shows no earlier response on ${unique(group, ({ origin }) => origin.endpoint).length === 1 ? 'it' : 'them'}`,
       ],
     }));
-    yield* closedFor(cluster, 'unknown', (group) => ({ occasion: message`without a response`, ...commonTrait(cluster, group) }));
+    yield* closedFor(model, 'unknown', (group) => ({ occasion: message`without a response`, ...commonTrait(model, group) }));
   },
 };
 
@@ -87,15 +87,15 @@ function sizeOf(group: readonly Closing[]): Message {
  * A broker closes the connection at once on a version that it doesn't know (`RequestContext.parseRequest`). If its ApiVersions response
  * is in the capture, version-refused reports that instead.
  */
-function commonVersion(cluster: Cluster, oldest: readonly Closing[], isRepeated: boolean) {
+function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boolean) {
   const [first] = oldest;
   if (first === undefined) return { cause: [] };
   const { apiKey, server } = first.origin;
-  const { offer, apis } = cluster.servers.of(server);
+  const { offer, apis } = model.servers.of(server);
   const isSame = oldest.every(({ origin, apiVersion }) => origin.apiKey === apiKey && apiVersion === first.apiVersion);
   // A snapshot length may have cut the ApiVersions response short.
   if (!isSame || offer !== null || apis.has(API_VERSIONS)) return { cause: [] };
-  const served = [...cluster.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
+  const served = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
   if (served.some((version) => version >= first.apiVersion)) return { cause: [] };
   const isPrompt = oldest.every(({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS);
   // `served` lacks the versions whose responses all had an error.
@@ -110,9 +110,9 @@ function commonVersion(cluster: Cluster, oldest: readonly Closing[], isRepeated:
 }
 
 /** What the closed connections have in common. It suggests a cause only if they were closed one after another, not by a single event. */
-function commonTrait(cluster: Cluster, group: readonly Closing[]) {
+function commonTrait(model: Model, group: readonly Closing[]) {
   const oldest = group.filter(({ behind }) => behind === null);
-  const opened = ({ origin }: Closing) => connectionOf(cluster, origin)?.first ?? null;
+  const opened = ({ origin }: Closing) => connectionOf(model, origin)?.first ?? null;
   const { first } = spanOf(oldest.map(({ origin }) => origin));
   const isRepeated = oldest.some((each) => elapsed(first, opened(each)) > 0);
   if (oldest.length > 0 && oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) {
@@ -124,7 +124,7 @@ function commonTrait(cluster: Cluster, group: readonly Closing[]) {
   const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
   const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
   if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown'))
-    return commonVersion(cluster, oldest, isRepeated);
+    return commonVersion(model, oldest, isRepeated);
   return {
     cause: [
       message`each had been open for ${say.atLeast(closedAges, say.duration)}`,

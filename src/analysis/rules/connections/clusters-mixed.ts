@@ -21,14 +21,14 @@ export const clustersMixed: Rule = {
     routineWhen: 'The client is meant to use each of these clusters.',
     action: "Check that all addresses in the client's bootstrap.servers belong to one cluster.",
   },
-  *find(cluster) {
-    const { bootstraps, profiles } = cluster;
+  *find(model) {
+    const { bootstraps, profiles } = model;
     for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
       const servers = ids.map(({ origin }) => origin.server);
       // The rule `address-shared` reports a single address that leads to several clusters.
       if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
       const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.server(origin.server)})`));
-      const writes = (flowsByClient(cluster).get(client) ?? []).filter(({ role }) => role === 'producer');
+      const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
       const written = grouped(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
       // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
       const choosesAtStart = alternates && (profiles.of(client)?.lifeCycle.starts ?? 0) > ids.length;

@@ -10,7 +10,7 @@ import { byService } from '../../findings/services.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
 import { wouldShowClosing } from '../../inference/coverage.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { ConnectionUse } from '../../model/network.ts';
 import { perServer } from './shared/per-server.ts';
 
@@ -38,29 +38,29 @@ export const connectionChurn: Rule = {
       'Reuse clients. One producer or admin client can serve a whole process. A Java consumer is not thread-safe, so keep one for ' +
       'each thread.',
   },
-  find(cluster) {
-    const short = new Set(shortConnections(cluster, 'done').flat());
-    const opened = tcpConnections(cluster).filter(({ attempts, serverBytes }) => attempts > 0 && serverBytes > 0);
-    const perWrite = clientsConnectingPerWrite(cluster, short);
+  find(model) {
+    const short = new Set(shortConnections(model, 'done').flat());
+    const opened = tcpConnections(model).filter(({ attempts, serverBytes }) => attempts > 0 && serverBytes > 0);
+    const perWrite = clientsConnectingPerWrite(model, short);
     const churning = grouped(opened, ({ host, server }) => [host, server]).flatMap((all) => {
-      const brief = all.filter((each) => short.has(each) || (isLeftOpen(cluster, each) && hasOneProduce(cluster, each)));
+      const brief = all.filter((each) => short.has(each) || (isLeftOpen(model, each) && hasOneProduce(model, each)));
       if (hasForeignPort(all[0].server.address)) return [];
-      const churned = isFrequent(brief, MIN_CONNECTIONS) ? brief : brief.filter((each) => perWrite.has(useOf(cluster, each)?.client));
+      const churned = isFrequent(brief, MIN_CONNECTIONS) ? brief : brief.filter((each) => perWrite.has(useOf(model, each)?.client));
       // The finding counts all connections of these clients, however they ended.
-      const clients = new Set(churned.map((each) => useOf(cluster, each)?.client));
-      return all.filter((each) => clients.has(useOf(cluster, each)?.client));
+      const clients = new Set(churned.map((each) => useOf(model, each)?.client));
+      return all.filter((each) => clients.has(useOf(model, each)?.client));
     });
-    return perServer(cluster, churning, ({ server, briefServer, clients, briefHosts, connections }, group) => {
+    return perServer(model, churning, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const { first, last } = spanOf(group.map((each) => each.first));
       const time = say.duration(elapsed(first, last));
-      const { text, probableCause, topics } = describeUse(cluster, group, short, perWrite);
+      const { text, probableCause, topics } = describeUse(model, group, short, perWrite);
       return {
         title: message`${briefHosts} opened ${connections} to ${briefServer} in ${time}`,
         text: [message`${clients} opened ${connections} to ${server} in ${time}`, ...text],
         probableCause,
         about: {
-          ...atServers(cluster, [group[0].server]),
-          clients: clientsOf(cluster, group),
+          ...atServers(model, [group[0].server]),
+          clients: clientsOf(model, group),
           hosts: unique(group, ({ host }) => host),
           topics,
         },
@@ -74,20 +74,20 @@ export const connectionChurn: Rule = {
  * The clients that again and again connect, write once and disconnect. If one instance of a service does, then so do the others that
  * repeat it at all.
  */
-function clientsConnectingPerWrite(cluster: Cluster, short: ReadonlySet<Connection>): Set<Client | undefined> {
-  const clientOf = (connection: Connection) => useOf(cluster, connection)?.client;
-  const singleUse = tcpConnections(cluster).filter((each) => short.has(each) && hasOneProduce(cluster, each));
+function clientsConnectingPerWrite(model: Model, short: ReadonlySet<Connection>): Set<Client | undefined> {
+  const clientOf = (connection: Connection) => useOf(model, connection)?.client;
+  const singleUse = tcpConnections(model).filter((each) => short.has(each) && hasOneProduce(model, each));
   const stillOpen = indexed(
-    tcpConnections(cluster).filter((each) => isLeftOpen(cluster, each)),
+    tcpConnections(model).filter((each) => isLeftOpen(model, each)),
     clientOf,
   );
   const repeating = [...indexed(singleUse, clientOf)].flatMap(([client, connections]) =>
     // Some libraries close a connection after an error, and retry on a new one.
-    client && connections.length > 1 && writesOf(cluster, client).every(({ errors, records }) => errors === null && records > 0)
+    client && connections.length > 1 && writesOf(model, client).every(({ errors, records }) => errors === null && records > 0)
       ? { client, starts: separateStarts(connections) }
       : [],
   );
-  const affected = byService(cluster, repeating, ({ client }) => client).filter(({ items }) =>
+  const affected = byService(model, repeating, ({ client }) => client).filter(({ items }) =>
     items.some(({ client, starts }) => {
       // Jobs and probes keep no connection between their runs. A probe runs at fixed intervals, and a job on one host.
       const keptRunning = stillOpen.get(client)?.some(({ first }) => elapsed(first, starts[1]?.first ?? null) > 0);
@@ -110,31 +110,31 @@ function isPeriodic(connections: readonly Connection[]): boolean {
   return intervals.every((millis) => PROBE_JITTER * millis > longest);
 }
 
-function writesOf(cluster: Cluster, client: Client): Flow[] {
-  return (flowsByClient(cluster).get(client) ?? [])
+function writesOf(model: Model, client: Client): Flow[] {
+  return (flowsByClient(model).get(client) ?? [])
     .filter(({ role }) => role === 'producer')
     .sort((one, other) => other.records - one.records);
 }
 
 function describeUse(
-  cluster: Cluster,
+  model: Model,
   all: readonly Connection[],
   short: ReadonlySet<Connection>,
   perWrite: ReadonlySet<Client | undefined>,
 ): Pick<Finding, 'text' | 'probableCause'> & { readonly topics: readonly Topic[] } {
   const closed = all.filter((each) => short.has(each));
-  const open = all.filter((each) => isLeftOpen(cluster, each));
-  const single = all.filter((each) => hasOneProduce(cluster, each));
+  const open = all.filter((each) => isLeftOpen(model, each));
+  const single = all.filter((each) => hasOneProduce(model, each));
   const some = ({ length }: readonly Connection[]) =>
     length === all.length ? message`each was` : message`${say.number(length)} of them ${length === 1 ? 'was' : 'were'}`;
   // A third is enough, because a producer also connects to bootstrap and to get its producer id.
   const isCommon = ({ length }: readonly Connection[]) => length >= all.length / 3;
-  const isLeak = isCommon(single.filter((each) => isLeftOpen(cluster, each)));
+  const isLeak = isCommon(single.filter((each) => isLeftOpen(model, each)));
   // A producer also reconnects when the server or the network ends its connection.
   const isByChoice =
-    isCommon(single.filter((each) => short.has(each) || isLeftOpen(cluster, each))) ||
-    single.some((each) => perWrite.has(useOf(cluster, each)?.client));
-  const topics = clientsOf(cluster, isByChoice ? single : []).flatMap((client) => writesOf(cluster, client).map(({ topic }) => topic));
+    isCommon(single.filter((each) => short.has(each) || isLeftOpen(model, each))) ||
+    single.some((each) => perWrite.has(useOf(model, each)?.client));
+  const topics = clientsOf(model, isByChoice ? single : []).flatMap((client) => writesOf(model, client).map(({ topic }) => topic));
   const text = [
     closed.length > 0 && message`${some(closed)} closed within ${say.duration(maxOf(closed, ({ first, ended }) => elapsed(first, ended)))}`,
     open.length > 0 && message`${some(open)} still open at the end of the capture`,
@@ -145,16 +145,16 @@ function describeUse(
   return { text, probableCause: isByChoice && cause, topics };
 }
 
-function useOf({ network }: Cluster, { stream }: Connection): ConnectionUse | undefined {
+function useOf({ network }: Model, { stream }: Connection): ConnectionUse | undefined {
   return network.byStream.get(stream);
 }
 
-function hasOneProduce(cluster: Cluster, connection: Connection): boolean {
-  return useOf(cluster, connection)?.produces === 1;
+function hasOneProduce(model: Model, connection: Connection): boolean {
+  return useOf(model, connection)?.produces === 1;
 }
 
-function isLeftOpen(cluster: Cluster, { outcome }: Connection): boolean {
-  return outcome === 'open' && wouldShowClosing(cluster);
+function isLeftOpen(model: Model, { outcome }: Connection): boolean {
+  return outcome === 'open' && wouldShowClosing(model);
 }
 
 function isFrequent(group: readonly Connection[], count: number): boolean {

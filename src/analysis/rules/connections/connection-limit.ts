@@ -17,8 +17,8 @@ export const connectionLimit: Rule = {
     routineWhen: 'Never.',
     action: "The broker's log names the limit. Before you raise it, look for a client that leaks connections.",
   },
-  find: (cluster) =>
-    perServer(cluster, shortConnections(cluster, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => ({
+  find: (model) =>
+    perServer(model, shortConnections(model, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => ({
       title: message`${briefServer} immediately closed ${say.counted(length, 'new connection')} from ${briefHosts}`,
       text: [
         message`${server} closed ${say.counted(length, 'new connection')} from ${clients} without sending any data`,

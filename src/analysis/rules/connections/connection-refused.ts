@@ -13,7 +13,7 @@ import * as say from '../../findings/say.ts';
 import { isrExits } from '../../inference/brokers/isr.ts';
 import { isDuring, type Outage, outageAt, outageConnections } from '../../inference/brokers/outages.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { type ConnectionWords, perServer } from './shared/per-server.ts';
 
@@ -31,9 +31,9 @@ export const connectionRefused: Rule = {
     action: 'Check that the broker is running. Then check its listeners and advertised.listeners, and any proxy in front of it.',
   },
   causedBy: ['broker-stopped', 'advertised-unreachable'],
-  find: (cluster) => [
-    ...perServer(cluster, refusedConnections(cluster), (words, group) => describeRefused(cluster, words, group)),
-    ...perServer(cluster, unansweredHellos(cluster).atTlsListeners, (words, group) => describeClosed(cluster, words, group)),
+  find: (model) => [
+    ...perServer(model, refusedConnections(model), (words, group) => describeRefused(model, words, group)),
+    ...perServer(model, unansweredHellos(model).atTlsListeners, (words, group) => describeClosed(model, words, group)),
   ],
 };
 
@@ -44,29 +44,29 @@ function lastByServer(connections: readonly Connection[]) {
   return new Map(connections.map(({ server, first }) => [server, first]));
 }
 
-const lastAccepted = derived((cluster) => lastByServer(tcpConnections(cluster).filter(({ answer }) => answer === 'accepted')));
-const firstServed = derived((cluster) => lastByServer(tcpConnections(cluster).filter(hasServerData).reverse()));
-const lastServed = derived((cluster) => lastByServer(tcpConnections(cluster).filter(hasServerData)));
-const workingHosts = derived((cluster) => new Set(flowsOf(cluster).map(({ origin }) => origin.client.host)));
+const lastAccepted = derived((model) => lastByServer(tcpConnections(model).filter(({ answer }) => answer === 'accepted')));
+const firstServed = derived((model) => lastByServer(tcpConnections(model).filter(hasServerData).reverse()));
+const lastServed = derived((model) => lastByServer(tcpConnections(model).filter(hasServerData)));
+const workingHosts = derived((model) => new Set(flowsOf(model).map(({ origin }) => origin.client.host)));
 
-function refusedConnections(cluster: Cluster): Connection[] {
-  return tcpConnections(cluster).filter(
+function refusedConnections(model: Model): Connection[] {
+  return tcpConnections(model).filter(
     (each) =>
       each.outcome === 'refused' &&
-      isForKafka(cluster, each.server) &&
-      !acceptsAtOtherLocalhost(cluster, each.server) &&
-      !outageConnections(cluster).has(each),
+      isForKafka(model, each.server) &&
+      !acceptsAtOtherLocalhost(model, each.server) &&
+      !outageConnections(model).has(each),
   );
 }
 
 /** `localhost` has two addresses: a client that is refused at one tries the other. */
-function acceptsAtOtherLocalhost(cluster: Cluster, { host, port }: Server): boolean {
+function acceptsAtOtherLocalhost(model: Model, { host, port }: Server): boolean {
   if (host !== '::1' && host !== '127.0.0.1') return false;
-  return lastAccepted(cluster).has(serverAt(cluster, `${host === '::1' ? '127.0.0.1' : '[::1]'}:${port}`));
+  return lastAccepted(model).has(serverAt(model, `${host === '::1' ? '127.0.0.1' : '[::1]'}:${port}`));
 }
 
 /** An outage of the server's broker, during which all these connections began. */
-function outageOf(cluster: Cluster, group: NonEmpty<Connection>): Outage | undefined {
+function outageOf(model: Model, group: NonEmpty<Connection>): Outage | undefined {
   const [{ server, first, broker }] = group;
   const isOwn = (outage: Outage) => {
     const hasStoppedThere = outage.stops.some((stop) => stop.server.host === server.host);
@@ -74,40 +74,40 @@ function outageOf(cluster: Cluster, group: NonEmpty<Connection>): Outage | undef
       ? hasStoppedThere
       : outage.nodeId === broker.nodeId && (hasStoppedThere || outage.kind !== 'unresponsive');
   };
-  const spansAll = (outage: Outage) => group.every((each) => isDuring(cluster, outage, server, each.first));
-  return outageAt(cluster, server, first, (outage) => isOwn(outage) && spansAll(outage));
+  const spansAll = (outage: Outage) => group.every((each) => isDuring(model, outage, server, each.first));
+  return outageAt(model, server, first, (outage) => isOwn(outage) && spansAll(outage));
 }
 
 /** Describes connections whose SYNs were answered with RST. */
-function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
+function describeRefused(model: Model, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
   const [{ server, broker }] = group;
   const { first, last } = spanOf(group);
   const title = message`${words.briefServer} refused ${words.connections} from ${words.briefHosts}`;
   const refused = message`${words.server} refused ${words.connections} from ${words.clients}`;
-  const outage = outageOf(cluster, group);
+  const outage = outageOf(model, group);
   if (outage !== undefined) return { title, text: [refused, message`the broker was down at the time`], harm: null, explainedBy: [outage] };
-  if (elapsed(last, lastAccepted(cluster).get(server) ?? null) > 0) {
-    const hadServed = elapsed(firstServed(cluster).get(server) ?? null, first) > 0;
+  if (elapsed(last, lastAccepted(model).get(server) ?? null) > 0) {
+    const hadServed = elapsed(firstServed(model).get(server) ?? null, first) > 0;
     const probableCause = !hadServed && message`the broker was starting`;
     return { title, text: [refused, message`it accepted ${hadServed ? 'earlier and ' : ''}later connections`], probableCause, harm: null };
   }
-  const hasAccepted = elapsed(first, lastAccepted(cluster).get(server) ?? null) > 0;
+  const hasAccepted = elapsed(first, lastAccepted(model).get(server) ?? null) > 0;
   const facts = [refused, hasAccepted && message`it accepted other connections in that time`];
   // A firewall may reject only new connections, or only some hosts.
-  const isResponding = elapsed(first, cluster.servers.of(server).lastResponse) > EARLY_MILLIS;
+  const isResponding = elapsed(first, model.servers.of(server).lastResponse) > EARLY_MILLIS;
   const probableCause = !hasAccepted && !isResponding && message`nothing listens on that address and port`;
-  if (broker.nodeId === null && group.every(({ host }) => workingHosts(cluster).has(host)))
+  if (broker.nodeId === null && group.every(({ host }) => workingHosts(model).has(host)))
     return { title, text: [...facts, message`other brokers serve ${words.briefHosts}`], probableCause, harm: null, explainedBy: group };
-  const exits = isrExits(cluster, server, first, last);
+  const exits = isrExits(model, server, first, last);
   if (exits.length > 0) {
     const text = [refused, message`the broker also left the ISR`];
     return { title, text, probableCause: probableCause && message`the broker was down`, subjects: exits };
   }
-  const compared = comparedConnections(cluster, group);
-  if (hasAccepted || !isAdvertised(cluster, server)) return { title, text: [...facts, ...compared], probableCause, explainedBy: group };
+  const compared = comparedConnections(model, group);
+  if (hasAccepted || !isAdvertised(model, server)) return { title, text: [...facts, ...compared], probableCause, explainedBy: group };
   const advertises = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
   const fields = { probableCause, showValuesOf: decidingConfigs.addressUnreachable, explainedBy: group };
-  if (lastServed(cluster).has(server)) return { title, text: [refused, advertises, ...compared], ...fields };
+  if (lastServed(model).has(server)) return { title, text: [refused, advertises, ...compared], ...fields };
   // Nothing shows that the advertised address leads to the broker.
   const refuser = server.isLoopback ? message`the client's own host` : message`host ${say.host(server.host)}`;
   return {
@@ -121,10 +121,10 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
  * Describes connections that were closed after the ClientHello. A proxy must accept a connection and read the server name before it finds
  * that the broker is down, so it can only close the connection, not refuse it.
  */
-function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
+function describeClosed(model: Model, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
   const { first, last } = spanOf(group);
-  const outage = outageOf(cluster, group);
-  const isServedLater = elapsed(last, lastServed(cluster).get(group[0].server) ?? null) > 0;
+  const outage = outageOf(model, group);
+  const isServedLater = elapsed(last, lastServed(model).get(group[0].server) ?? null) > 0;
   const isHarmless = outage !== undefined || (isServedLater && elapsed(first, last) < TIMEOUT_MILLIS);
   return {
     title: message`${words.briefServer} closed ${say.counted(group.length, 'new connection')} before the TLS handshake`,
@@ -133,7 +133,7 @@ function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpt
       message`other connections to that address did use TLS`,
       outage && message`the broker was down at the time`,
       isServedLater && message`later connections succeeded`,
-      ...(isHarmless ? [] : comparedConnections(cluster, group)),
+      ...(isHarmless ? [] : comparedConnections(model, group)),
     ],
     ...(isHarmless && { harm: null }),
     ...(outage && { explainedBy: [outage] }),

@@ -19,17 +19,17 @@ export const healthChecks: Rule = {
     routineWhen: 'The host is a load balancer or a liveness probe.',
     action: 'No action is needed.',
   },
-  find(cluster) {
-    const empty = tcpConnections(cluster).filter(
+  find(model) {
+    const empty = tcpConnections(model).filter(
       ({ answer, attempts, clientBytes, serverBytes, outcome, server }) =>
         answer === 'accepted' &&
         attempts > 0 &&
         clientBytes + serverBytes === 0 &&
         outcome === 'closed-by-client' &&
-        isForKafka(cluster, server),
+        isForKafka(model, server),
     );
     const repeated = grouped(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
-    return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => {
+    return perServer(model, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const areProbes = grouped(group, ({ host }) => host).every(isSpreadOut);
       return {
         title: message`${briefHosts} opened ${say.counted(group.length, 'empty connection')} to ${briefServer}`,

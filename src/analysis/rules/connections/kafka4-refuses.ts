@@ -15,10 +15,10 @@ export const kafka4Refuses: Rule = {
     routineWhen: 'No upgrade of the brokers is planned.',
     action: 'Upgrade the client before the brokers.',
   },
-  *find(cluster) {
-    const refused = closings(cluster).filter(({ why }) => why === 'old-version');
+  *find(model) {
+    const refused = closings(model).filter(({ why }) => why === 'old-version');
     const refusedNow = new Set(refused.map(({ origin, apiVersion }) => versionKey(origin, apiVersion)));
-    const served = [...cluster.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
+    const served = [...model.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
     for (const group of grouped(served, ({ origin }) => origin.client.id)) {
       const [{ origin }] = group;
       const clients = unique(group, (each) => each.origin.client);

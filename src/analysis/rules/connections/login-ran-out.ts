@@ -11,8 +11,8 @@ export const loginRanOut: Rule = {
     routineWhen: 'The client reconnects and retries.',
     action: 'Use a client that re-authenticates, or raise connections.max.reauth.ms.',
   },
-  find: (cluster) =>
-    closedFor(cluster, 'login-expired', () => ({
+  find: (model) =>
+    closedFor(model, 'login-expired', () => ({
       occasion: message`whose SASL session had expired`,
       cause: [message`the SASL session had expired, and the client had not re-authenticated`],
     })),

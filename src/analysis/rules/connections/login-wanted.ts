@@ -1,6 +1,6 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { derived } from '../../model/cluster.ts';
+import { derived } from '../../model/model.ts';
 import { closedFor } from './shared/closings.ts';
 
 export const loginWanted: Rule = {
@@ -12,9 +12,9 @@ export const loginWanted: Rule = {
     routineWhen: 'The client is a port scanner.',
     action: "Set the client's security.protocol to SASL_PLAINTEXT or SASL_SSL, and configure a mechanism and credentials.",
   },
-  find: (cluster) =>
-    closedFor(cluster, 'login-missing', ([{ origin }]) => {
-      const usesSasl = saslServers(cluster).has(origin.server);
+  find: (model) =>
+    closedFor(model, 'login-missing', ([{ origin }]) => {
+      const usesSasl = saslServers(model).has(origin.server);
       return {
         occasion: message`that had not authenticated with SASL`,
         cause: [message`the client had not authenticated`, usesSasl && message`the listener requires a SASL login`],

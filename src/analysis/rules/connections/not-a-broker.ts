@@ -10,7 +10,7 @@ import { beginsWith, connectionOf, tcpConnections } from '../../entities/connect
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { clientsInBrief, perServer } from './shared/per-server.ts';
 
 /** How the first reply of each protocol begins. */
@@ -35,22 +35,22 @@ export const notABroker: Rule = {
     action:
       "Put a broker's address into the client's bootstrap.servers. If a broker advertises the wrong address, correct its advertised.listeners.",
   },
-  find: (cluster) => [...otherProtocols(cluster), ...controllers(cluster)],
+  find: (model) => [...otherProtocols(model), ...controllers(model)],
 };
 
-function otherProtocols(cluster: Cluster): Finding[] {
+function otherProtocols(model: Model): Finding[] {
   return GREETINGS.flatMap(([protocol, greeting]) => {
-    const wrong = tcpConnections(cluster).filter(
+    const wrong = tcpConnections(model).filter(
       ({ clientFirstBytes, serverFirstBytes }) => beginsWith(serverFirstBytes, greeting) && isKafkaRequest(clientFirstBytes),
     );
-    return perServer(cluster, wrong, ({ clients, connections }, [{ server, broker }]) => ({
+    return perServer(model, wrong, ({ clients, connections }, [{ server, broker }]) => ({
       title: message`server ${say.server(server)} replied to Kafka requests in ${protocol}`,
       text: [
         message`${clients} sent Kafka requests to ${say.server(server)} on ${connections}`,
         message`the server replied in ${protocol}, so it is not a Kafka broker`,
-        isAdvertised(cluster, server) && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
+        isAdvertised(model, server) && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
       ],
-      probableCause: !isAdvertisedPort(cluster, server) && message`the client has that address in its bootstrap.servers`,
+      probableCause: !isAdvertisedPort(model, server) && message`the client has that address in its bootstrap.servers`,
     }));
   });
 }
@@ -61,9 +61,9 @@ function isKafkaRequest(bytes: Uint8Array): boolean {
 }
 
 /** Finds clients that bootstrap from a KRaft controller, which is recognized by having no Metadata API. */
-function controllers(cluster: Cluster): Finding[] {
-  const withoutMetadata = [...cluster.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
-  const abandoned = withoutMetadata.map(({ origin }) => origin).filter((origin) => hasGivenUp(cluster, origin));
+function controllers(model: Model): Finding[] {
+  const withoutMetadata = [...model.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
+  const abandoned = withoutMetadata.map(({ origin }) => origin).filter((origin) => hasGivenUp(model, origin));
   return [...indexed(abandoned, ({ server }) => server)].map(([server, origins]) => {
     const clients = origins.map(({ client }) => client);
     return findingFrom(origins, {
@@ -82,8 +82,7 @@ function controllers(cluster: Cluster): Finding[] {
  * Whether a client stopped after ApiVersions. Brokers connect to a controller too, but send further requests unless the connection or the
  * capture ends first.
  */
-function hasGivenUp(cluster: Cluster, origin: Origin): boolean {
-  const hasLeft =
-    connectionOf(cluster, origin)?.outcome === 'closed-by-client' || elapsed(origin.last, cluster.capture.end) > TIMEOUT_MILLIS;
+function hasGivenUp(model: Model, origin: Origin): boolean {
+  const hasLeft = connectionOf(model, origin)?.outcome === 'closed-by-client' || elapsed(origin.last, model.capture.end) > TIMEOUT_MILLIS;
   return hasLeft && elapsed(origin.first, origin.last) < TIMEOUT_MILLIS;
 }

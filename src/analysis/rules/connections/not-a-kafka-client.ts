@@ -14,20 +14,20 @@ export const notAKafkaClient: Rule = {
     routineWhen: 'The program is a scanner or a health check.',
     action: 'Correct the address that the program uses. The broker logs an InvalidReceiveException each time.',
   },
-  *find(cluster) {
-    const foreign = cluster.connections.foreign
+  *find(model) {
+    const foreign = model.connections.foreign
       .all()
-      .map((each) => resolved(cluster, each))
-      .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(cluster, server));
+      .map((each) => resolved(model, each))
+      .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
     for (const group of grouped(foreign, ({ host, server, protocol }) => [host, server, protocol])) {
       const [{ client, host, server, protocol }] = group;
       yield {
         title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,
         text: [
-          message`host ${say.host(host)} sent ${protocol} to ${say.listener(cluster, server)} on ${say.counted(group.length, 'connection')}`,
+          message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${say.counted(group.length, 'connection')}`,
           message`that listener speaks only the Kafka protocol`,
         ],
-        about: { ...atServers(cluster, [server]), hosts: [host] },
+        about: { ...atServers(model, [server]), hosts: [host] },
         count: group.length,
         ...spanOf(group.map(({ at }) => at)),
         client,

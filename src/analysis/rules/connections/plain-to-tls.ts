@@ -14,12 +14,12 @@ export const plainToTls: Rule = {
       "Set the client's security.protocol to SSL or SASL_SSL. Use a plaintext listener only if records and passwords may travel " +
       'unencrypted.',
   },
-  find(cluster) {
-    const wrong = tcpConnections(cluster).filter(
+  find(model) {
+    const wrong = tcpConnections(model).filter(
       ({ clientFirstBytes, serverFirstBytes }) =>
         isTls(serverFirstBytes) && clientFirstBytes.length > 0 && !isTls(clientFirstBytes) && !isProxyHeader(clientFirstBytes),
     );
-    return perServer(cluster, wrong, ({ clients, briefHosts, connections }, [{ server }]) => ({
+    return perServer(model, wrong, ({ clients, briefHosts, connections }, [{ server }]) => ({
       title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(server)}`,
       text: [
         message`${clients} sent plaintext to ${say.server(server)} on ${connections}, and the listener replied in TLS`,

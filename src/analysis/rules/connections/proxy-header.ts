@@ -17,17 +17,17 @@ export const proxyHeader: Rule = {
     routineWhen: 'Never.',
     action: 'Turn off the PROXY protocol for this backend, unless a proxy in front of the broker expects the header.',
   },
-  find(cluster) {
+  find(model) {
     // The sender of the header is at fault, not the client that the header names.
-    const closed = tcpConnections(cluster)
+    const closed = tcpConnections(model)
       .filter((each) => serverClosedAfter(isProxyHeader, each))
       .map((each) => ({ ...each, host: peerHost(each) }));
     const acceptsHeader = new Set(
-      tcpConnections(cluster).flatMap(({ clientFirstBytes, serverBytes, server }) =>
+      tcpConnections(model).flatMap(({ clientFirstBytes, serverBytes, server }) =>
         serverBytes > 0 && isProxyHeader(clientFirstBytes) ? server : [],
       ),
     );
-    return perServer(cluster, closed, ({ server, briefServer, connections }, group) => {
+    return perServer(model, closed, ({ server, briefServer, connections }, group) => {
       const proxies = unique(group, ({ host }) => host);
       return {
         title: message`${briefServer} closed ${connections} on receiving a PROXY protocol header`,
@@ -38,7 +38,7 @@ export const proxyHeader: Rule = {
         probableCause:
           !acceptsHeader.has(group[0].server) && message`the listener does not expect this header, which Apache Kafka does not support`,
         // A proxy then closes the connections of its own clients.
-        subjects: [...cluster.servers.states.keys()].filter(({ host }) => proxies.includes(host)),
+        subjects: [...model.servers.states.keys()].filter(({ host }) => proxies.includes(host)),
       };
     });
   },

@@ -23,11 +23,11 @@ export const responseTooLarge: Rule = {
       "Raise the client's limit for responses (receive.message.max.bytes in librdkafka). A broker sends the first batch whole, even " +
       'if it exceeds fetch.max.bytes.',
   },
-  *find(cluster) {
-    const closed = [...cluster.connections.closeTriggers.values()]
+  *find(model) {
+    const closed = [...model.connections.closeTriggers.values()]
       .filter((each) => each.kind === 'large-response')
       .filter(({ origin, at }) => {
-        const connection = connectionOf(cluster, origin);
+        const connection = connectionOf(model, origin);
         // The close must follow the response: franz-go cancels a fetch by closing the connection, and the later response then gets a reset.
         const millis = elapsed(at, connection?.ended ?? null);
         return connection?.outcome === 'closed-by-client' && millis >= 0 && millis < CLOSE_MILLIS;
@@ -40,7 +40,7 @@ export const responseTooLarge: Rule = {
       // A broker sends the first batch whole, even if it exceeds the requested maximum (KIP-74).
       const isOversized = maxBytes !== null && bytes > maxBytes;
       const wasUnread =
-        group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(cluster, each.origin)?.isReset));
+        group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(model, each.origin)?.isReset));
       // Require quick retries. A tool that runs periodically also closes after the same response, and a single close may be a shutdown.
       const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
       if (!isRetried || !(isOversized || wasUnread)) continue;

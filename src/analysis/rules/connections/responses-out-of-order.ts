@@ -12,14 +12,14 @@ export const responsesOutOfOrder: Rule = {
     routineWhen: 'Never.',
     action: 'If there is a proxy, capture on both sides of it to see where the order changes.',
   },
-  *find(cluster) {
-    const { unanswered, overtaken } = cluster.connections;
+  *find(model) {
+    const { unanswered, overtaken } = model.connections;
     const skipped = unanswered.all().filter(({ origin, isEndedByClose }) => origin.responseState === 'unanswered' && !isEndedByClose);
     for (const group of grouped([...overtaken.values(), ...skipped], (each) => [each.origin.server, 'correlationId' in each])) {
       const [first] = group;
       const { server } = first.origin;
       const origins = group.map(({ origin }) => origin);
-      const [listener, briefListener] = [say.listener(cluster, server), say.listener(cluster, server, 'short')];
+      const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
       const responses = say.counted(group.length, 'response');
       const isSkipped = !('correlationId' in first);
       yield findingFrom(origins, {
@@ -31,7 +31,7 @@ export const responsesOutOfOrder: Rule = {
           message`this affected ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(origins.map(({ client }) => client))}`,
           !isSkipped && message`the response with correlation id ${first.correlationId} came after the response to a later request`,
         ],
-        about: atServers(cluster, [server]),
+        about: atServers(model, [server]),
         harm: { kind: 'failed', count: group.length },
       });
     }

@@ -21,8 +21,8 @@ export const secretsReadable: Rule = {
       'Share the capture only through --redact. Add a TLS listener, and move the clients to it with new credentials. Only then revoke' +
       ' the old credentials and close the old listener, or clients will be locked out.',
   },
-  *find(cluster) {
-    const all = exposuresOf(cluster);
+  *find(model) {
+    const all = exposuresOf(model);
     // A broker forwards to the controller the same secret that its client sent.
     const sent = new Set(all.filter(({ apiName }) => apiName !== 'Envelope').map(({ key }) => key));
     const exposures = all.filter(({ apiName, key }) => apiName !== 'Envelope' || !sent.has(key));

@@ -24,18 +24,18 @@ export const serverSilent: Rule = {
     action: 'Check routes and firewalls. If a broker advertises the address, also check its advertised.listeners.',
   },
   causedBy: ['never-acknowledged', 'advertised-unreachable'],
-  find(cluster) {
-    const ignored = tcpConnections(cluster).filter(
-      (each) => each.outcome === 'unanswered' && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
+  find(model) {
+    const ignored = tcpConnections(model).filter(
+      (each) => each.outcome === 'unanswered' && isForKafka(model, each.server) && !outageConnections(model).has(each),
     );
     // Some broker sent these clients their metadata, so the brokers are not all down.
-    const dead = new Set(ignored.flatMap(({ server }) => (cluster.servers.of(server).lastResponse === null ? server.address : [])));
-    const stranded = [...cluster.bootstraps.unfinished.values()].filter(({ advertised }) =>
+    const dead = new Set(ignored.flatMap(({ server }) => (model.servers.of(server).lastResponse === null ? server.address : [])));
+    const stranded = [...model.bootstraps.unfinished.values()].filter(({ advertised }) =>
       advertised.every(({ address }) => dead.has(address)),
     );
-    return perServer(cluster, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
+    return perServer(model, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const [{ server: silent, broker }] = group;
-      const advertises = isAdvertised(cluster, silent);
+      const advertises = isAdvertised(model, silent);
       const bootstrap = stranded.find(({ advertised }) => advertised.some(({ address }) => address === silent.address));
       const syns = sumOf(group, ({ attempts }) => attempts);
       return {
@@ -44,11 +44,11 @@ export const serverSilent: Rule = {
           message`${clients} sent ${say.counted(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
           bootstrap && message`the bootstrap server ${say.server(bootstrap.origin.server)} did respond, but no advertised address did`,
-          ...comparedConnections(cluster, group),
+          ...comparedConnections(model, group),
         ],
         probableCause: bootstrap && message`the advertised address is unreachable from ${briefHosts}`,
         showValuesOf: advertises ? decidingConfigs.addressUnreachable : [],
-        subjects: [...group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []), ...group],
+        subjects: [...group.flatMap((connection) => paths(model).get(pathKey(connection)) ?? []), ...group],
       };
     });
   },

@@ -4,7 +4,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import { atServers } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 
@@ -21,28 +21,28 @@ export const tlsRefused: Rule = {
     routineWhen: 'The client is a scanner that tries several protocol versions.',
     action: 'Check certificates, trust stores, ssl.client.auth and the enabled protocols on both sides.',
   },
-  find: (cluster) => [...readableAlerts(cluster), ...encryptedAlerts(cluster)],
+  find: (model) => [...readableAlerts(model), ...encryptedAlerts(model)],
 };
 
-function* readableAlerts(cluster: Cluster): Generator<Finding> {
+function* readableAlerts(model: Model): Generator<Finding> {
   // A client also sends an alert when a server closes the connection at its ClientHello.
-  const closing = new Set(tcpConnections(cluster).flatMap((each) => (serverClosedAfter(isTls, each) ? each.server : [])));
-  for (const { facts, connections: count, last, hasOtherHosts } of cluster.connections.tls.values()) {
-    const { host, server, version, alert, first, stream } = resolved(cluster, facts);
+  const closing = new Set(tcpConnections(model).flatMap((each) => (serverClosedAfter(isTls, each) ? each.server : [])));
+  for (const { facts, connections: count, last, hasOtherHosts } of model.connections.tls.values()) {
+    const { host, server, version, alert, first, stream } = resolved(model, facts);
     if (alert === null || (version === null && alert.from === 'client' && closing.has(server))) continue;
-    const isTraced = carriesKafka(cluster, server);
+    const isTraced = carriesKafka(model, server);
     if (hasForeignPort(server.address) && !isTraced) continue;
     const connections = say.counted(count, 'connection');
     const clients = hasOtherHosts ? message`several hosts` : say.hosts([host]);
     yield {
-      title: message`TLS with ${say.listener(cluster, server, 'short')} failed on ${connections} (${plain(alert.name)})`,
+      title: message`TLS with ${say.listener(model, server, 'short')} failed on ${connections} (${plain(alert.name)})`,
       text: [
-        message`TLS failed on ${connections} from ${clients} to ${say.listener(cluster, server)}`,
+        message`TLS failed on ${connections} from ${clients} to ${say.listener(model, server)}`,
         message`the ${alert.from} ${plain(alert.words)} (alert ${plain(alert.name)})`,
         // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
-        ...(hasOtherHosts ? [] : comparedConnections(cluster, [{ host, server, stream, first, last }])),
+        ...(hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }])),
       ],
-      about: { ...atServers(cluster, [server]), hosts: hasOtherHosts ? [] : [host] },
+      about: { ...atServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
       count,
       first,
       last,
@@ -53,14 +53,14 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
   }
 }
 
-function encryptedAlerts(cluster: Cluster): Finding[] {
-  return perServer(cluster, unexplainedTls(cluster, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
+function encryptedAlerts(model: Model): Finding[] {
+  return perServer(model, unexplainedTls(model, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
     return {
       title: message`${briefHosts} aborted ${say.counted(group.length, 'TLS handshake')} with ${briefServer}`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client ended each handshake with an encrypted message that has the size of an alert`,
-        ...comparedConnections(cluster, group),
+        ...comparedConnections(model, group),
       ],
       probableCause: message`the client rejected the server's certificate`,
       harm: { kind: 'failed', count: group.length },

@@ -16,9 +16,9 @@ export const tlsToPlain: Rule = {
     routineWhen: 'The client is a port scanner.',
     action: "Use the TLS listener's port, or correct the client's security.protocol.",
   },
-  find: (cluster) =>
-    perServer(cluster, unansweredHellos(cluster).others, ({ server, briefServer, clients, connections }, group) => {
-      const isPlaintext = speaksPlaintextKafka(cluster, group[0].server);
+  find: (model) =>
+    perServer(model, unansweredHellos(model).others, ({ server, briefServer, clients, connections }, group) => {
+      const isPlaintext = speaksPlaintextKafka(model, group[0].server);
       return {
         title: message`${briefServer} closed ${connections} on receiving a TLS ClientHello`,
         text: [

@@ -27,8 +27,8 @@ export const versionRefused: Rule = {
       'Let the client negotiate versions with ApiVersions, or upgrade it. Before you upgrade brokers, check that they will still ' +
       'accept your oldest clients.',
   },
-  *find(cluster) {
-    const refused = closings(cluster).filter(({ why }) => REASONS.includes(why));
+  *find(model) {
+    const refused = closings(model).filter(({ why }) => REASONS.includes(why));
     for (const group of grouped(refused, ({ origin, apiVersion, why }) => [versionKey(origin, apiVersion), origin.server, why])) {
       const [{ origin, apiVersion, why }] = group;
       const { client, server, apiKey } = origin;
@@ -36,19 +36,19 @@ export const versionRefused: Rule = {
       const clients = unique(origins, (each) => each.client);
       const hosts = unique(clients, ({ host }) => host);
       const request = message`${say.api(apiKey)} version ${apiVersion}`;
-      const { offer } = cluster.servers.of(server);
+      const { offer } = model.servers.of(server);
       yield findingFrom(origins, {
-        title: message`${say.listener(cluster, server, 'short')} closed the connection on receiving ${request}`,
+        title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${request}`,
         text: [
           message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${request}`,
-          message`${say.listener(cluster, server)} closed the connection instead of responding`,
+          message`${say.listener(model, server)} closed the connection instead of responding`,
           why === 'version' && offer !== null && message`the broker does not support that version`,
           why === 'unnegotiated' &&
             message`the broker had refused the client's ApiVersions request, and the client went on without negotiating`,
-          ...comparedUnanswered(cluster, group),
+          ...comparedUnanswered(model, group),
         ],
         probableCause: probableCause(why, offer),
-        about: { ...atServers(cluster, [server]), hosts },
+        about: { ...atServers(model, [server]), hosts },
         evidence: { view: 'trace', server, clients: [client], host: client.host },
         harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(origins),
       });

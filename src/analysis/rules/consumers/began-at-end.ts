@@ -8,7 +8,7 @@ import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { groupConfigAt } from './shared/share-groups.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
@@ -34,11 +34,11 @@ export const beganAtEnd: Rule = {
       'Then reset its offsets with kafka-consumer-groups or kafka-share-groups (--dry-run first). ' +
       'For the future, set auto.offset.reset=earliest, or the group config share.auto.offset.reset of a share group.',
   },
-  *find(cluster) {
-    const all = groupStartsOf(cluster).filter((start) => skipsRecords(cluster, start));
+  *find(model) {
+    const all = groupStartsOf(model).filter((start) => skipsRecords(model, start));
     const keyOf = (start: GroupStart) => [start.group ?? start.origin.client.serial, start.topic];
     for (const starts of grouped(all, keyOf)) yield describe(starts);
-    const shareStarts = sharePartitionsOf(cluster).flatMap((share) => shareStartAtEnd(cluster, share) ?? []);
+    const shareStarts = sharePartitionsOf(model).flatMap((share) => shareStartAtEnd(model, share) ?? []);
     for (const starts of grouped(shareStarts, ({ group, topic }) => [group, topic])) yield describeShareGroup(starts);
   },
 };
@@ -47,10 +47,10 @@ export const beganAtEnd: Rule = {
  * Whether the consumer skipped existing records. `endOffsets` and `currentLag` also ask for the end offset, without seeking to it, so only
  * its fetches show where the consumer began, and whether it went back later.
  */
-function skipsRecords(cluster: Cluster, start: GroupStart): boolean {
+function skipsRecords(model: Model, start: GroupStart): boolean {
   const { origin, partition, end } = start;
   if (end === null || end <= (partition.log?.logStartOffset ?? 0)) return false;
-  const positions = positionsOfReader(cluster, start).filter((each) => isAfter(each.origin.first, origin.first));
+  const positions = positionsOfReader(model, start).filter((each) => isAfter(each.origin.first, origin.first));
   return (positions[0]?.firstOffset ?? -1) >= end && !positions.some((position) => hasReadBelow(position, end));
 }
 
@@ -94,13 +94,13 @@ interface ShareStart extends Pick<SharePartition, 'origin' | 'group' | 'topic' |
 }
 
 /** The broker decides where a share group begins. Its first fetches look the same as those of an old group that has caught up. */
-function shareStartAtEnd(cluster: Cluster, share: SharePartition): ShareStart | null {
+function shareStartAtEnd(model: Model, share: SharePartition): ShareStart | null {
   const { group, topic, partition, firstFetch, lowest, isNew } = share;
   if (firstFetch === null) return null;
   const { origin, session } = firstFetch;
-  const sinceCreation = elapsed(cluster.sharePartitions.creations.get(origin.server, group.id)?.first ?? null, origin.first);
+  const sinceCreation = elapsed(model.sharePartitions.creations.get(origin.server, group.id)?.first ?? null, origin.first);
   if (!isNew && !(sinceCreation >= 0 && sinceCreation < FIRST_FETCH_MILLIS)) return null;
-  const reset = groupConfigAt(cluster, share, RESET_KEY, origin.first);
+  const reset = groupConfigAt(model, share, RESET_KEY, origin.first);
   if (reset !== null && reset !== 'latest') return null;
   const { log } = partition;
   const end = log?.highWatermark.at(secondsOf(origin.first)) ?? null;

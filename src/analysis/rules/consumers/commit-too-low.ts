@@ -5,7 +5,7 @@ import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { fullNames } from './shared/wording.ts';
 
@@ -26,11 +26,11 @@ export const commitTooLow: Rule = {
       "Check that the application commits a record's offset only after processing the record. " +
       'If it does, commit that offset plus one.',
   },
-  *find(cluster) {
-    for (const lags of offsetsByGroup(cluster).values()) {
+  *find(model) {
+    for (const lags of offsetsByGroup(model).values()) {
       const moved = lags.filter((lag) => lag.commits > 1 && lag.log?.highWatermark.seen);
       for (const ofTopic of indexed(moved, ({ topic }) => topic).values()) {
-        const finding = lowCommitsAmong(cluster, ofTopic);
+        const finding = lowCommitsAmong(model, ofTopic);
         if (finding !== null) yield finding;
       }
     }
@@ -38,14 +38,14 @@ export const commitTooLow: Rule = {
 };
 
 /** `all` are a group's offsets in one topic. */
-function lowCommitsAmong(cluster: Cluster, all: readonly CommittedOffset[]): Finding | null {
+function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding | null {
   const short = all.filter((lag) => endsOneShort(lag));
   // In a topic with transactions the last offset is a marker, so a commit that is one short is normal.
   if (short.length === 0 || all.some((lag) => lag.log?.skipped || everCaughtUp(lag))) return null;
-  const lags = short.filter((lag) => hasFetchedLast(cluster, lag));
+  const lags = short.filter((lag) => hasFetchedLast(model, lag));
   const [example, ...others] = lags;
-  const rereads = sumOf(lags, (lag) => countRereads(cluster, lag));
-  const signs = rereads + sumOf(lags, (lag) => countLastingCommits(cluster, lag));
+  const rereads = sumOf(lags, (lag) => countRereads(model, lag));
+  const signs = rereads + sumOf(lags, (lag) => countLastingCommits(model, lag));
   if (!example?.committer || signs < MIN_SIGNS) return null;
 
   const { group, topic, partition, committed, committer } = example;
@@ -81,21 +81,21 @@ function endsOneShort(lag: CommittedOffset): boolean {
 }
 
 /** Whether the consumer fetched the record at the committed offset and did not seek back to it, and the capture has all its commits. */
-function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
+function hasFetchedLast(model: Model, lag: CommittedOffset): boolean {
   const { committed, committer } = lag;
   const next = (committed.value ?? 0) + 1;
-  const positions = positionsOfGroup(cluster, lag);
+  const positions = positionsOfGroup(model, lag);
   const hasFetched = positions.some(({ deliveredTo }) => deliveredTo >= next) && positions.every(({ reread }) => reread === null);
-  return hasFetched && committer !== null && wouldShow(cluster, committer, instantAt(committed.first?.time ?? 0), null);
+  return hasFetched && committer !== null && wouldShow(model, committer, instantAt(committed.first?.time ?? 0), null);
 }
 
 /**
  * Counts the commits of the last record's offset that were left uncorrected: the log then did not grow for COMMIT_SECONDS, or the next
  * commit was for the very next record.
  */
-function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
+function countLastingCommits(model: Model, lag: CommittedOffset): number {
   const { log } = lag;
-  const end = secondsAt(cluster.capture.end);
+  const end = secondsAt(model.capture.end);
   const points = lag.committed.points();
   return points.filter(({ time, value }, at) => {
     if (at === 0 || log?.highWatermark.at(time) !== value + 1) return false;
@@ -104,9 +104,9 @@ function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
 }
 
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
-function countRereads(cluster: Cluster, lag: CommittedOffset): number {
+function countRereads(model: Model, lag: CommittedOffset): number {
   const { committed, committer } = lag;
-  return positionsOfGroup(cluster, lag).filter(
+  return positionsOfGroup(model, lag).filter(
     ({ firstOffset, origin }) => firstOffset === committed.value && secondsAt(origin.last) < secondsAt(committer?.first),
   ).length;
 }

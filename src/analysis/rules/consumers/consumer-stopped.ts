@@ -16,9 +16,9 @@ import { type CommitStall, stallsOf } from '../../inference/consumers/commit-sta
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../inference/consumers/readers.ts';
 import { wouldShow, wouldShowResponse } from '../../inference/coverage.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { StableOffsetWait } from '../../model/fetch-position.ts';
 import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
@@ -58,27 +58,27 @@ export const consumerStopped: Rule = {
     'clients-fenced',
     ...fetchObstacles,
   ],
-  *find(cluster) {
-    const stalls = [...stallsOf(cluster)]
+  *find(model) {
+    const stalls = [...stallsOf(model)]
       .filter((stall) => stall.usualSeconds !== null || !stall.isFetching || lengthOf(stall) >= RARE_COMMIT_SECONDS)
       .sort((one, other) => lengthOf(other) - lengthOf(one));
-    const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(cluster, stall)];
-    for (const same of grouped(stalls, keyOf)) yield describe(cluster, same);
+    const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(model, stall)];
+    for (const same of grouped(stalls, keyOf)) yield describe(model, same);
   },
 };
 
 /** A sentence on why the capture can't show that the stall is a problem; null if it can. */
-function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
+function doubtOf(model: Model, stall: CommitStall): Message | null {
   const { state, usualSeconds, owner, isFetching, committedOffset } = stall;
   if (delayOf(stall) !== null) return message`the capture cannot tell whether the delay is intended, as it is in a retry topic`;
   if (state === 'resumed')
-    return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
+    return isBetweenRuns(model, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
   if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
   const isGone = state === 'left' || state === 'silent';
-  if (isGone && mayBeJob(cluster, stall, owner, committedOffset.committer))
+  if (isGone && mayBeJob(model, stall, owner, committedOffset.committer))
     return message`the capture is too short to tell whether this is a job that will run again`;
   if (usualSeconds === null && isFetching) return message`the capture is too short to tell whether the consumer just commits rarely`;
-  if (abandonedFetchOf(cluster, stall) !== undefined) return null;
+  if (abandonedFetchOf(model, stall) !== undefined) return null;
   const allowedSeconds = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
   if (lengthOf(stall) >= Math.max(allowedSeconds, RESTART_SECONDS)) return null;
   return message`the capture is too short to tell ${isGone ? 'whether the consumer is only restarting' : 'a hang from a slow poll or a pause'}`;
@@ -89,10 +89,10 @@ function delayOf(stall: CommitStall): number | null {
 }
 
 /** By client, the Fetch requests that it gave up by closing the connection, although they allowed the broker to wait longer. */
-const abandonedFetches = derived((cluster) => {
-  const abandoned = cluster.connections.unanswered.all().flatMap(({ origin, allowedWait: { allowedMillis } }) => {
-    const connection = origin.apiKey === FETCH ? connectionOf(cluster, origin) : undefined;
-    if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(cluster, origin, connection.ended)) return [];
+const abandonedFetches = derived((model) => {
+  const abandoned = model.connections.unanswered.all().flatMap(({ origin, allowedWait: { allowedMillis } }) => {
+    const connection = origin.apiKey === FETCH ? connectionOf(model, origin) : undefined;
+    if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(model, origin, connection.ended)) return [];
     const millis = elapsed(origin.first, connection.ended);
     return millis > USUAL_WAIT_MILLIS && millis < allowedMillis && Number.isFinite(allowedMillis) ? { origin, millis, allowedMillis } : [];
   });
@@ -100,9 +100,9 @@ const abandonedFetches = derived((cluster) => {
 });
 
 /** A Fetch that the consumer gave up during a stall in which it got no records. */
-function abandonedFetchOf(cluster: Cluster, { state, owner, committedOffset, isFetching, from, to }: CommitStall) {
+function abandonedFetchOf(model: Model, { state, owner, committedOffset, isFetching, from, to }: CommitStall) {
   const client = (owner?.latest ?? committedOffset.committer)?.client;
-  const own = client && state === 'present' && !isFetching ? abandonedFetches(cluster).get(client) : undefined;
+  const own = client && state === 'present' && !isFetching ? abandonedFetches(model).get(client) : undefined;
   return own?.find(({ origin, millis }) => secondsAt(origin.first) + millis / 1000 > from && secondsAt(origin.first) < to);
 }
 
@@ -110,22 +110,22 @@ function abandonedFetchOf(cluster: Cluster, { state, owner, committedOffset, isF
  * Whether a pause may be the time between two runs of a job: the consumer left the group, or was not a member and came back on another
  * connection.
  */
-function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
+function isBetweenRuns(model: Model, stall: CommitStall): boolean {
   if (stall.committedOffset.pause === null) return false;
   const { before, endedBy } = stall.committedOffset.pause;
   const hasGone = before.member === null ? before.committer?.endpoint !== endedBy.endpoint : before.member.end?.how === 'left';
-  return hasGone && mayBeJob(cluster, stall, before.member, before.committer);
+  return hasGone && mayBeJob(model, stall, before.member, before.committer);
 }
 
 /**
  * Whether the consumer may be a batch job, which exits once it has read all records. A service keeps running after that, and a hung
  * consumer exits long after its last commit.
  */
-function mayBeJob(cluster: Cluster, { committedOffset, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
+function mayBeJob(model: Model, { committedOffset, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
   const since = Math.max(knownSince(committedOffset) ?? 0, secondsAt(owner?.origin.first));
   const drainedAt = Math.max(since, committedOffset.committed.roseAboveAt((committedOffset.log?.highWatermark.at(since) ?? 0) - 1) ?? 0);
-  const hasJustStarted = owner !== null && membersOf(cluster, groupOfMember(cluster, owner))[0]?.isNew === true;
+  const hasJustStarted = owner !== null && membersOf(model, groupOfMember(model, owner))[0]?.isNew === true;
   const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
   return !isService && goneAt - from < RESTART_SECONDS;
 }
@@ -133,34 +133,34 @@ function mayBeJob(cluster: Cluster, { committedOffset, from }: CommitStall, owne
 /**
  * Whether the group waited at the last stable offset for most of the stall. The rule `transaction-open` judges whether that is a problem.
  */
-function isHeldBack(cluster: Cluster, stall: CommitStall): boolean {
+function isHeldBack(model: Model, stall: CommitStall): boolean {
   const overlapWith = ({ first, until }: StableOffsetWait) =>
     Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
-  return positionsOfGroup(cluster, stall.committedOffset)
+  return positionsOfGroup(model, stall.committedOffset)
     .flatMap(({ wait, longestWait }) => [wait, longestWait])
     .some((wait) => wait !== null && overlapWith(wait) > lengthOf(stall) / 2);
 }
 
-function harmOf(cluster: Cluster, stalls: NonEmpty<CommitStall>, effect: Message): Harm | null {
+function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): Harm | null {
   const [longest] = stalls;
-  if (lengthOf(longest) < RESTART_SECONDS || doubtOf(cluster, longest) !== null || isHeldBack(cluster, longest)) return null;
+  if (lengthOf(longest) < RESTART_SECONDS || doubtOf(model, longest) !== null || isHeldBack(model, longest)) return null;
   return { kind: 'blocked', clients: new Set(stalls.map(({ owner }) => owner)).size, millis: lengthOf(longest) * 1000, effect };
 }
 
 /** `stalls` belong to one group and have the same verdict. The longest is first. */
-function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
+function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
   const { group, from, to, offset, usualSeconds, committedOffset } = stall;
   const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => each.partition));
   const byTopic = indexed(partitions, ({ topic }) => topic);
   const topics = [...byTopic.keys()];
   const origins = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.latest ?? []);
-  const members = membersConcerned(cluster, stalls);
+  const members = membersConcerned(model, stalls);
   const records = sumOf(stalls, (each) => each.records);
   const proof =
     stall.state === 'resumed' ? (committedOffset.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? committedOffset.committed.seen);
   const delay = delayOf(stall);
-  const abandoned = abandonedFetchOf(cluster, stall);
+  const abandoned = abandonedFetchOf(model, stall);
   const hasShorter = stalls.some((each) => each.hasShorter || isMuchShorter(each, stall));
 
   const duration = message`${hasShorter ? 'up to ' : ''}${say.duration(lengthOf(stall) * 1000)}`;
@@ -168,10 +168,10 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const effect = message`${say.group(group)} did not advance ${partitions.length === 1 ? message`from offset ${offset} ` : ''}in ${where} for ${duration}`;
   // If one of several members owns all the partitions, its name says more than their topics do.
   const { owner } = stall;
-  const isOneOfSeveral = partitions.length > 1 && membersOf(cluster, group).length > 1 && stalls.every((each) => each.owner === owner);
+  const isOneOfSeveral = partitions.length > 1 && membersOf(model, group).length > 1 && stalls.every((each) => each.owner === owner);
   const briefWhere =
     owner?.end === null && isOneOfSeveral
-      ? message`${say.counted(partitions.length, 'partition')} of ${memberName(cluster, owner)}`
+      ? message`${say.counted(partitions.length, 'partition')} of ${memberName(model, owner)}`
       : countedPartitions(partitions);
   return {
     title: message`${say.group(group)} made no progress for ${duration} in ${briefWhere}`,
@@ -181,12 +181,12 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
         ? message`it commits records about ${say.duration(Math.round(delay) * 1000)} after they were written`
         : usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
       message`its lag there reached ${say.counted(records, 'record')}`,
-      whatConsumerDid(cluster, stall, members),
+      whatConsumerDid(model, stall, members),
       abandoned &&
         message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
     ],
     probableCause: abandoned && message`its request timeout is shorter than its maximum fetch wait`,
-    doubt: doubtOf(cluster, stall),
+    doubt: doubtOf(model, stall),
     about: { groups: [group], topics, clients: [...origins, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
     count: records,
     first: instantAt(from),
@@ -196,7 +196,7 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
     ...aboutResource(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
     stalled: partitions,
-    harm: harmOf(cluster, stalls, effect),
+    harm: harmOf(model, stalls, effect),
     subjects: [group, ...origins.map(({ client }) => client), ...topics],
   };
 }
@@ -214,17 +214,17 @@ function evidenceStart({ state, committedOffset, from }: CommitStall, proof: Ins
  * The owners of the stalled partitions. If neither an owner nor a committer is known: the members that may have been assigned the
  * partitions before the capture began.
  */
-function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Member[] {
+function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[] {
   const [{ owner, committedOffset, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
   if (committedOffset.committer !== null || state === 'overtaken') return [];
-  const committers = new Set((offsetsByGroup(cluster).get(group) ?? []).map(({ member }) => member));
-  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(cluster, member.latest, member.origin.last, null);
-  return membersOf(cluster, group).filter((member) => member.assignment === null && neverCommits(member));
+  const committers = new Set((offsetsByGroup(model).get(group) ?? []).map(({ member }) => member));
+  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(model, member.latest, member.origin.last, null);
+  return membersOf(model, group).filter((member) => member.assignment === null && neverCommits(member));
 }
 
 function whatConsumerDid(
-  cluster: Cluster,
+  model: Model,
   { state, owner, committedOffset, isFetching, from, to }: CommitStall,
   members: readonly Member[],
 ): Message | null {
@@ -233,16 +233,16 @@ function whatConsumerDid(
     if (!isMuchShorter({ from, to }, { from, to: resumedAt })) return message`then the group resumed`;
     return message`the group resumed at an unknown time within the next ${say.duration((resumedAt - to) * 1000)}`;
   }
-  const names = say.listed(members.map((member) => memberName(cluster, member)));
+  const names = say.listed(members.map((member) => memberName(model, member)));
   const who = owner ? names : committedOffset.committer && say.client(committedOffset.committer.client);
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
   if (who === null)
     return members.length === 0 ? null : message`the capture shows ${names} in the group, but no successful commit in these partitions`;
-  if (owner?.end?.how === 'removed') return message`the coordinator removed ${memberName(cluster, owner)} from the group`;
+  if (owner?.end?.how === 'removed') return message`the coordinator removed ${memberName(model, owner)} from the group`;
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
   if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;
   if (owner === null) return message`the last commit came from ${who}`;
-  if (owner.isNew && secondsAt(owner.origin.first) > from) return message`${memberName(cluster, owner)} joined the group during that time`;
+  if (owner.isNew && secondsAt(owner.origin.first) > from) return message`${memberName(model, owner)} joined the group during that time`;
   const hasStayed = members.every((member) => isMemberThroughout(member, from, to));
   return hasStayed ? message`${who} stayed in the group${isFetching ? ' and was still fetching' : ''}` : null;
 }

@@ -17,8 +17,8 @@ import { type CommitBlock, commitBlocksOf } from '../../inference/consumers/comm
 import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS, readerKey } from '../../inference/consumers/consumers.ts';
 import { lagsOfReader, positionsOfGroup, positionsOfReader } from '../../inference/consumers/readers.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Reread } from '../../model/fetch-position.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
 import { aboutConsumers, countedPartitions, fullNames, shortName } from './shared/wording.ts';
@@ -58,14 +58,14 @@ export const consumerStuck: Rule = {
       'To skip the record, first save a copy of it and stop the group. Then move the offset of that partition alone.',
   },
   causedBy: ['group-unsettled'],
-  *find(cluster) {
-    const all = [...seekingBack(cluster), ...restarting(cluster)].filter(({ first, last }) => elapsed(first, last) >= MIN_MILLIS);
+  *find(model) {
+    const all = [...seekingBack(model), ...restarting(model)].filter(({ first, last }) => elapsed(first, last) >= MIN_MILLIS);
     const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.origin.client.serial, position.topic, isOver];
     const restarts = indexed(all.filter(isRestarting), ({ group }) => group);
-    const suspects = new Map(Array.from(restarts, ([group, same]) => [group, restartSuspects(cluster, same)]));
-    for (const same of grouped(all, keyOf)) yield describe(cluster, same, isRestarting(same[0]) ? suspects.get(same[0].group) : undefined);
+    const suspects = new Map(Array.from(restarts, ([group, same]) => [group, restartSuspects(model, same)]));
+    for (const same of grouped(all, keyOf)) yield describe(model, same, isRestarting(same[0]) ? suspects.get(same[0].group) : undefined);
     const reread = new Set(all.flatMap(({ group, position, isOver }) => (isOver ? [] : placeKey(group, position.partition))));
-    const blocks = [...commitBlocksOf(cluster)].filter(
+    const blocks = [...commitBlocksOf(model)].filter(
       ({ committedOffset: { group, partition } }) => !reread.has(placeKey(group, partition)),
     );
     for (const same of grouped(blocks, ({ committedOffset: { group, topic } }) => [group, topic])) yield describeBlocks(same);
@@ -76,8 +76,8 @@ function placeKey(group: Group | null, { topic, index }: Partition): string {
   return `${group?.serial} ${topic.likely.serial} ${index}`;
 }
 
-function* seekingBack(cluster: Cluster): Generator<Stuck> {
-  const rereads = positionsOf(cluster)
+function* seekingBack(model: Model): Generator<Stuck> {
+  const rereads = positionsOf(model)
     .filter(({ reread }) => reread !== null)
     .flatMap((position) => [position.longestReread, position.reread].flatMap((reread) => (reread ? { ...reread, position } : [])));
   for (const same of grouped(rereads, ({ position, offset }) => [readerKey(position), offset]).flatMap(byProcess)) {
@@ -87,14 +87,12 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
     const { first, last } = spanOf(same);
     const pause = longestPause({ first, last, count });
     const isOwn = (other: FetchPosition) => other === position || isAfter(other.origin.first, last);
-    const hasReadOn = positionsOfReader(cluster, position).some(
-      (other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause,
-    );
-    const lags = lagsOfReader(cluster, position);
+    const hasReadOn = positionsOfReader(model, position).some((other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause);
+    const lags = lagsOfReader(model, position);
     const lag = lags.length === 1 ? lags[0] : committedAt(lags, offset, last);
     const group = lag?.group ?? position.group;
-    const isReload = cluster.fetchers.timesListed(position.origin.client, position.partition.index, offset) >= count / 3;
-    if (isReload && !isRebalancing(cluster, group, count)) continue;
+    const isReload = model.fetchers.timesListed(position.origin.client, position.partition.index, offset) >= count / 3;
+    if (isReload && !isRebalancing(model, group, count)) continue;
     const commit = lag?.committed.last;
     const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
     const isOver = hasCommitted || hasReadOn || offset !== position.reread?.offset;
@@ -121,26 +119,26 @@ function committedAt(lags: readonly CommittedOffset[], offset: number, time: Pac
 }
 
 /** Whether rebalances explain the rereads: each rebalance sends a consumer back to its committed offset. */
-function isRebalancing(cluster: Cluster, group: Group | null, reads: number): boolean {
-  return group !== null && (memberships(cluster).get(group)?.rebalances?.count ?? 0) >= reads / 2;
+function isRebalancing(model: Model, group: Group | null, reads: number): boolean {
+  return group !== null && (memberships(model).get(group)?.rebalances?.count ?? 0) >= reads / 2;
 }
 
 /**
  * Finds crash loops. A consumer that crashes on a record starts at its group's committed offset on each new connection, whatever its client
  * id.
  */
-function* restarting(cluster: Cluster): Generator<Stuck> {
-  const served = positionsOf(cluster).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
+function* restarting(model: Model): Generator<Stuck> {
+  const served = positionsOf(model).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
   const repeated = [...indexed(served, ({ topic }) => topic).values()]
     .flatMap((same) => (same.length < MIN_STARTS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
     .filter(({ length }) => length >= MIN_STARTS);
-  const lagOf = (position: FetchPosition) => committedAt(lagsOfReader(cluster, position), position.firstOffset, position.origin.last);
+  const lagOf = (position: FetchPosition) => committedAt(lagsOfReader(model, position), position.firstOffset, position.origin.last);
   for (const [lag, same] of repeated.flatMap((alike) => [...indexed(alike, lagOf)])) {
     if (lag === undefined) continue;
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
     const span = spanOf(same.map(({ origin }) => origin.last));
-    if (same.length < MIN_STARTS || (same.length < MIN_READS && !hasOthersAdvanced(cluster, lag, span))) continue;
+    if (same.length < MIN_STARTS || (same.length < MIN_READS && !hasOthersAdvanced(model, lag, span))) continue;
     // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
       lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
@@ -149,16 +147,16 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
   }
 }
 
-const movedOffsets = derived((cluster) => {
-  const moved = committedOffsetsOf(cluster).filter(({ committed }) => committed.first?.value !== committed.value);
+const movedOffsets = derived((model) => {
+  const moved = committedOffsetsOf(model).filter(({ committed }) => committed.first?.value !== committed.value);
   return indexed(moved, ({ group }) => group);
 });
 
 /** Whether a group is still at one offset, although it advanced in another partition between the starts. */
-function hasOthersAdvanced(cluster: Cluster, lag: CommittedOffset, { first, last }: Span): boolean {
+function hasOthersAdvanced(model: Model, lag: CommittedOffset, { first, last }: Span): boolean {
   const [from, to] = [secondsOf(first), secondsOf(last)];
   if (movedAt(lag) > from) return false;
-  const moved = movedOffsets(cluster).get(lag.group) ?? [];
+  const moved = movedOffsets(model).get(lag.group) ?? [];
   return moved.some(({ committed }) => (committed.at(to) ?? 0) > (committed.at(from) ?? Number.POSITIVE_INFINITY));
 }
 
@@ -170,13 +168,13 @@ function isRestarting({ isRestart, isOver }: Stuck): boolean {
  * The offsets at which the record may be that causes the restarts of one group. A crash stops all partitions of a consumer, including those
  * that it fetches less often, or from a broker that the capture lacks.
  */
-function restartSuspects(cluster: Cluster, restarts: NonEmpty<Stuck>): Map<Partition, number> {
+function restartSuspects(model: Model, restarts: NonEmpty<Stuck>): Map<Partition, number> {
   const [{ group }] = restarts;
   const from = secondsAt(spanOf(restarts).first);
   const suspects = new Map<Partition, number>();
-  for (const lag of (group && offsetsByGroup(cluster).get(group)) ?? []) {
-    const [offset, positions] = [firstUncommittedOffset(lag), positionsOfGroup(cluster, lag)];
-    const mayBeFetched = positions.length > 0 ? positions.some(({ furthest }) => furthest > offset) : !wouldShowAllBrokers(cluster);
+  for (const lag of (group && offsetsByGroup(model).get(group)) ?? []) {
+    const [offset, positions] = [firstUncommittedOffset(lag), positionsOfGroup(model, lag)];
+    const mayBeFetched = positions.length > 0 ? positions.some(({ furthest }) => furthest > offset) : !wouldShowAllBrokers(model);
     if (mayBeFetched && movedAt(lag) <= from) suspects.set(lag.partition.likely, offset);
   }
   return suspects;
@@ -199,7 +197,7 @@ function harmOf({ first, last, isOver }: Stuck): Harm | null {
   return isOver && millis < RETRY_MILLIS ? null : { kind: 'blocked', clients: 1, millis };
 }
 
-function describe(cluster: Cluster, same: NonEmpty<Stuck>, suspects?: ReadonlyMap<Partition, number>): Finding {
+function describe(model: Model, same: NonEmpty<Stuck>, suspects?: ReadonlyMap<Partition, number>): Finding {
   const [stuck] = same;
   const { position, offset, count, first, last, isRestart, isOver } = stuck;
   const { origin, topic } = position;
@@ -210,8 +208,8 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>, suspects?: ReadonlyMa
   ];
   const waiting = sumOf(places, (each) => (each.partition.log?.highWatermark.value ?? each.offset) - each.offset);
   const elsewhere = suspects && otherSuspects(places, suspects);
-  const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
-  const isPast = isOver || elapsed(last, cluster.capture.end) > longestPause(stuck);
+  const mayFail = isRestart || !isRebalancing(model, stuck.group, count);
+  const isPast = isOver || elapsed(last, model.capture.end) > longestPause(stuck);
 
   // Each restart may have another client id.
   const selection = isRestart ? { resource: topic } : { clients: about.clients };

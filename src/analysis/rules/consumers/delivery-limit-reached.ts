@@ -5,7 +5,7 @@ import { sizeOf } from '../../../protocol/decode/shares.ts';
 import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/share-partitions.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
@@ -34,9 +34,9 @@ export const deliveryLimitReached: Rule = {
       "Look in the application's log for why it could not process them.",
   },
   causedBy: ['lock-expired'],
-  *find(cluster) {
-    const all = sharePartitionsOf(cluster)
-      .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(cluster, share, acquisition) ?? []))
+  *find(model) {
+    const all = sharePartitionsOf(model)
+      .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(model, share, acquisition) ?? []))
       .sort((one, other) => compareTimes(one.acquisition.origin.first, other.acquisition.origin.first));
     for (const same of grouped(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
       yield describe(same);
@@ -53,21 +53,21 @@ interface Discarded {
   readonly knownFrom: 'config' | 'archived' | 'default';
 }
 
-const deliveriesByGroup = derived((cluster) => indexed(shareDeliveriesIn(cluster), ({ group }) => group));
+const deliveriesByGroup = derived((model) => indexed(shareDeliveriesIn(model), ({ group }) => group));
 
-function atLimit(cluster: Cluster, share: SharePartition, acquisition: Acquisition): Discarded | null {
+function atLimit(model: Model, share: SharePartition, acquisition: Acquisition): Discarded | null {
   const { deliveryCount, isArchived, session, latest } = acquisition;
   const outcome = outcomeOf(acquisition);
   if (deliveryCount < MIN_DELIVERY_LIMIT || (outcome === 'acquired' && !isArchived)) return null;
-  const limit = groupConfigAt(cluster, share, LIMIT_KEY, latest.first);
+  const limit = groupConfigAt(model, share, LIMIT_KEY, latest.first);
   if (limit !== null) return deliveryCount >= Number(limit) ? { share, acquisition, outcome, knownFrom: 'config' } : null;
-  const isAtDefault = deliveryCount === defaultLimit(cluster, acquisition);
+  const isAtDefault = deliveryCount === defaultLimit(model, acquisition);
   // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
   if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, acquisition, outcome, knownFrom: 'archived' } : null;
   const releasedAt = outcome === 'closed' ? session.knownUntil : secondsOf(latest.last);
   const fetchedAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.latest.first));
   if (!isAtDefault || !(fetchedAt - releasedAt >= REDELIVERY_SECONDS)) return null;
-  const highest = maxOf(deliveriesByGroup(cluster).get(share.group) ?? [], (each) => each.highestDeliveryCount);
+  const highest = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
   return highest === deliveryCount ? { share, acquisition, outcome, knownFrom: 'default' } : null;
 }
 
@@ -79,7 +79,7 @@ function outcomeOf(acquisition: Acquisition): Discarded['outcome'] {
   return session.isClosed ? 'closed' : state;
 }
 
-function defaultLimit({ configs }: Cluster, { origin: { server, first } }: Acquisition): number {
+function defaultLimit({ configs }: Model, { origin: { server, first } }: Acquisition): number {
   const broker = configs.ofBrokerAt(server);
   return Number((broker && configs.valueAt(broker, `group.${LIMIT_KEY}`, first, server))?.value ?? DEFAULT_LIMIT);
 }

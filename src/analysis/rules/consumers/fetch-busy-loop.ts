@@ -22,9 +22,9 @@ export const fetchBusyLoop: Rule = {
     routineWhen: 'Never, though one such consumer does little harm. A long poll returns records just as quickly.',
     action: 'Set fetch.min.bytes to at least 1. Set fetch.max.wait.ms (fetch.wait.max.ms in librdkafka) to 100 or more.',
   },
-  *find(cluster) {
-    const loops = cluster.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
-    const keyOf = (loop: Loop) => [clusterIdOf(cluster, loop.origin.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
+  *find(model) {
+    const loops = model.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
+    const keyOf = (loop: Loop) => [clusterIdOf(model, loop.origin.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
     for (const same of grouped(loops, keyOf)) {
       const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
       if (isLasting || faultySetting(same[0]) !== null) yield describe(same);

@@ -33,8 +33,8 @@ export const fetchSessionsLost: Rule = {
       'If a client opens a new session with each Fetch, upgrade that client. ' +
       'Otherwise raise max.incremental.fetch.session.cache.slots on the broker.',
   },
-  *find(cluster) {
-    for (const [broker, fetchers] of fetchersByBroker(cluster)) {
+  *find(model) {
+    for (const [broker, fetchers] of fetchersByBroker(model)) {
       for (const [kind, errorCode] of errorsByKind) {
         const losses = fetchers.flatMap(({ [kind]: lost, latest: { origin } }) =>
           lost && lost.count >= MIN_LOSSES ? { ...lost, origin } : [],
@@ -50,7 +50,7 @@ export const fetchSessionsLost: Rule = {
         yield findingFrom(origins, {
           title: message`${say.clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
           text: [
-            message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(cluster, first.origin.server)}, and lost a fetch session each time`,
+            message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(model, first.origin.server)}, and lost a fetch session each time`,
             !isEviction && message`the requests did not have the session epoch that the broker expected`,
           ],
           probableCause: isEviction && evictionCause(leaking),

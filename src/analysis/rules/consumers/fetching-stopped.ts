@@ -14,7 +14,7 @@ import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts'
 import { lagsOfReader, startsIn } from '../../inference/consumers/readers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
@@ -40,10 +40,10 @@ export const fetchingStopped: Rule = {
     action: 'Take a thread dump of the application. If the consumer still fetches other partitions, look for a pause() without a resume().',
   },
   causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
-  *find(cluster) {
-    const stops = positionsOf(cluster).flatMap((position) => stopOf(cluster, position) ?? []);
+  *find(model) {
+    const stops = positionsOf(model).flatMap((position) => stopOf(model, position) ?? []);
     for (const same of grouped(stops, ({ position }) => [position.origin.client.serial, position.topic])) {
-      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS && !isOwnChangelog(same[0].position) && !skipsOwnRecords(cluster, same))
+      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS && !isOwnChangelog(same[0].position) && !skipsOwnRecords(model, same))
         yield describe(same);
     }
   },
@@ -54,23 +54,23 @@ function wasKeepingUp({ catchUps }: FetchPosition): boolean {
   return catchUps > MIN_INTERVALS;
 }
 
-function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
+function stopOf(model: Model, position: FetchPosition): Stop | null {
   const { origin, partition, deliveredTo, longestPauseMillis } = position;
   const lastRead = position.behind?.seen;
   const allowedSeconds = Math.max(wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
-  if (!lastRead || secondsAt(cluster.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
+  if (!lastRead || secondsAt(model.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
   if (position.wait !== null || position.errorCode !== 0) return null;
 
   const end = partition.log?.highWatermark;
   if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
-  const closed = connectionOf(cluster, origin)?.ended ?? null;
+  const closed = connectionOf(model, origin)?.ended ?? null;
   const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
   const from = Math.max(secondsAt(lastRead), end.roseAboveAt(Math.max(deliveredTo, position.offset)) ?? to);
-  if (to - from < allowedSeconds || !wouldShow(cluster, origin, lastRead, closed) || !grewAt(position, from, to)) return null;
-  if (awaitsResponse(cluster, position, (from + to) / 2)) return null;
+  if (to - from < allowedSeconds || !wouldShow(model, origin, lastRead, closed) || !grewAt(position, from, to)) return null;
+  if (awaitsResponse(model, position, (from + to) / 2)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
-  if (lagsOfReader(cluster, position).length > 0 || mayBeReassigned(cluster, position, secondsAt(lastRead))) return null;
+  if (lagsOfReader(model, position).length > 0 || mayBeReassigned(model, position, secondsAt(lastRead))) return null;
   return { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
 }
 
@@ -87,9 +87,9 @@ function isOwnChangelog({ origin: { client }, topic: { likely } }: FetchPosition
  * Whether the client wrote the unread records itself, and went on fetching other topics, as with a changelog of any name. The client id
  * alone would not show this, since separate processes may share it.
  */
-function skipsOwnRecords(cluster: Cluster, stops: NonEmpty<Stop>): boolean {
+function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
   const { origin, topic } = stops[0].position;
-  const flows = flowsByClient(cluster).get(origin.client) ?? [];
+  const flows = flowsByClient(model).get(origin.client) ?? [];
   const written = sumOf(flows, (flow) => (flow.role === 'producer' && flow.topic === topic ? flow.records : 0));
   const middle = maxOf(stops, ({ from, to }) => (from + to) / 2);
   return (
@@ -101,16 +101,16 @@ function skipsOwnRecords(cluster: Cluster, stops: NonEmpty<Stop>): boolean {
 const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ origin }) => origin.endpoint));
 
 /** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
-function awaitsResponse(cluster: Cluster, { origin: { endpoint, server, first } }: FetchPosition, time: number): boolean {
-  return (unansweredByEndpoint(cluster).get(endpoint) ?? []).some(
+function awaitsResponse(model: Model, { origin: { endpoint, server, first } }: FetchPosition, time: number): boolean {
+  return (unansweredByEndpoint(model).get(endpoint) ?? []).some(
     ({ origin }) => origin.apiKey === FETCH && origin.server === server && isAfter(origin.first, first) && secondsAt(origin.first) < time,
   );
 }
 
 /** Whether, after `since`, another connection began to read the partition or the consumer's group rebalanced. */
-function mayBeReassigned(cluster: Cluster, { group, partition }: FetchPosition, since: number): boolean {
-  const rebalancedAt = secondsAt(group && memberships(cluster).get(group)?.rebalances?.last);
-  return startsIn(cluster, partition).latest > since || rebalancedAt > since;
+function mayBeReassigned(model: Model, { group, partition }: FetchPosition, since: number): boolean {
+  const rebalancedAt = secondsAt(group && memberships(model).get(group)?.rebalances?.last);
+  return startsIn(model, partition).latest > since || rebalancedAt > since;
 }
 
 function describe(stops: NonEmpty<Stop>): Finding {

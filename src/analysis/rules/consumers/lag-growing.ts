@@ -15,7 +15,7 @@ import * as say from '../../findings/say.ts';
 import { waitsByCause } from '../../inference/brokers/outages.ts';
 import { lagsOfReader } from '../../inference/consumers/readers.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { byTime, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { growingShareLags } from './shared/share-lag.ts';
@@ -76,13 +76,13 @@ export const lagGrowing: Rule = {
     action: 'Speed up the processing, or add consumers up to one for each partition. Do so before retention deletes unread records.',
   },
   causedBy: ['consumer-stuck', 'transaction-open', 'group-unsettled', ...fetchObstacles, 'consumer-stopped', 'partition-hot'],
-  *find(cluster) {
+  *find(model) {
     for (const measure of [byCommits, byFetches])
-      for (const topicLag of measure(cluster)) {
+      for (const topicLag of measure(model)) {
         const growth = detectGrowth(topicLag);
-        if (growth !== null) yield describe(cluster, topicLag, growth);
+        if (growth !== null) yield describe(model, topicLag, growth);
       }
-    yield* growingShareLags(cluster);
+    yield* growingShareLags(model);
   },
 };
 
@@ -130,14 +130,14 @@ function endAt(log: PartitionLog | undefined, time: number): number {
 }
 
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
-function* byCommits(cluster: Cluster): Generator<TopicLag> {
+function* byCommits(model: Model): Generator<TopicLag> {
   // A rise needs two measurements of a partition. Grouping the other topics too would take much memory in a large cluster.
   const measured = new Set(
-    committedOffsetsOf(cluster).flatMap(({ topic, commits, committed }) =>
+    committedOffsetsOf(model).flatMap(({ topic, commits, committed }) =>
       commits > 1 || committed.first?.time !== secondsAt(committed.seen) ? topic : [],
     ),
   );
-  const lags = committedOffsetsOf(cluster).filter((lag) => measured.has(lag.topic) && lag.commits > 0 && knownSince(lag) !== null);
+  const lags = committedOffsetsOf(model).filter((lag) => measured.has(lag.topic) && lag.commits > 0 && knownSince(lag) !== null);
   for (const same of groupedWithin(
     lags,
     ({ topic }) => topic,
@@ -159,8 +159,8 @@ function* byCommits(cluster: Cluster): Generator<TopicLag> {
  * Measures lag at each Fetch, for consumers without captured commits. A capture at one broker has the commits of only those groups that the
  * broker coordinates.
  */
-function* byFetches(cluster: Cluster): Generator<TopicLag> {
-  const positions = positionsOf(cluster).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
+function* byFetches(model: Model): Generator<TopicLag> {
+  const positions = positionsOf(model).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
   const byClientId = groupedWithin(
     positions,
     ({ topic }) => topic.likely,
@@ -169,7 +169,7 @@ function* byFetches(cluster: Cluster): Generator<TopicLag> {
   for (const same of [...byClientId].flatMap(byProcess)) {
     const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
-    if (same.some((position) => lagsOfReader(cluster, position).some(({ commits }) => commits > 0))) continue;
+    if (same.some((position) => lagsOfReader(model, position).some(({ commits }) => commits > 0))) continue;
     // A consumer has another position in a partition after each change of its leader.
     const partitions = grouped(same, ({ partition }) => partition).map(lagOfReader);
     // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
@@ -212,9 +212,9 @@ function dominantPartition({ partitions, from, peak }: Growth): Partition | unde
 }
 
 /** The late responses to consumers that no outage explains. */
-const slowPolls = derived((cluster) =>
+const slowPolls = derived((model) =>
   indexed(
-    [...waitsByCause(cluster)]
+    [...waitsByCause(model)]
       .flatMap(([cause, all]) => (cause instanceof Server ? all : []))
       .filter(({ outcome, origin }) => outcome === 'late' && POLL_APIS.has(origin.apiKey)),
     ({ origin }) => origin.client,
@@ -225,16 +225,16 @@ const slowPolls = derived((cluster) =>
  * The longest delay of a response to these consumers around the peak, if it can account for the growth; otherwise null. Records that are
  * written while a response is late add to the lag, however fast the consumer is.
  */
-function delayBehind(cluster: Cluster, origins: readonly Origin[], { from, peak, produced }: Growth): number | null {
+function delayBehind(model: Model, origins: readonly Origin[], { from, peak, produced }: Growth): number | null {
   const recent = [...new Set(origins.map(({ client }) => client))]
-    .flatMap((client) => slowPolls(cluster).get(client) ?? [])
+    .flatMap((client) => slowPolls(model).get(client) ?? [])
     .filter(({ origin }) => Math.abs(secondsOf(origin.last) - peak.time) * 1000 <= RECOVERY_MILLIS);
   const millis = maxOf(recent, (wait) => wait.millis);
   const growthMillis = ((peak.value - from.value) / produced) * (peak.time - from.time) * 1000;
   return growthMillis <= BUFFERED_POLLS * millis ? millis : null;
 }
 
-function describe(cluster: Cluster, { origins, topic, group }: TopicLag, growth: Growth): Finding {
+function describe(model: Model, { origins, topic, group }: TopicLag, growth: Growth): Finding {
   const partitionCount = topic.partitionCount ?? 0;
   const [origin] = origins;
   const { partitions, from, peak, end, latest, produced } = growth;
@@ -243,7 +243,7 @@ function describe(cluster: Cluster, { origins, topic, group }: TopicLag, growth:
   const clients = origins.map(({ client }) => client);
   const dominant = dominantPartition(growth);
   const millis = (peak.time - from.time) * 1000;
-  const delay = isRecovering ? null : delayBehind(cluster, origins, growth);
+  const delay = isRecovering ? null : delayBehind(model, origins, growth);
 
   const who = shortName({ origin, group });
   const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;

@@ -5,7 +5,7 @@ import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { type ExpiredLocks, INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
@@ -29,19 +29,19 @@ export const lockExpired: Rule = {
       'Let a member take fewer records at a time (max.poll.records, with share.acquire.mode=record_limit). ' +
       "Or raise the group's share.record.lock.duration.ms, or renew the locks of slow records (AcknowledgeType.RENEW).",
   },
-  *find(cluster) {
-    const all = sharePartitionsOf(cluster)
+  *find(model) {
+    const all = sharePartitionsOf(model)
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
       .sort((one, other) => compareTimes(one.first.origin.first, other.first.origin.first));
-    const lateErrors = failuresOf(cluster).filter(({ code }) => code === INVALID_RECORD_STATE);
+    const lateErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = indexed(lateErrors, ({ topic }) => topic);
     for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial]))
-      yield describe(cluster, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
+      yield describe(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };
 
 function describe(
-  cluster: Cluster,
+  model: Model,
   expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>,
   errors: readonly Failure[],
 ): Finding {
@@ -54,7 +54,7 @@ function describe(
   const refused = sumOf(expiries, (each) => each.refused);
   const upTo = expiries.some(({ hasRepeats }) => hasRepeats) ? 'up to ' : '';
   const { refusedRenewal } = first;
-  const mayRenew = refusedRenewal && groupConfigAt(cluster, share, RENEW_KEY, refusedRenewal.first);
+  const mayRenew = refusedRenewal && groupConfigAt(model, share, RENEW_KEY, refusedRenewal.first);
   const isDisabled = message`${say.configKey(RENEW_KEY)} is false for the group`;
   const ownErrors = errors.filter(({ origin }) => (refused > 0 || refusedRenewal !== null) && clients.includes(origin.client));
   return findingFrom(origins, {

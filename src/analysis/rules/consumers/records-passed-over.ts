@@ -9,8 +9,8 @@ import { type Finding, findingFrom, type Rule, type Sentences } from '../../find
 import * as say from '../../findings/say.ts';
 import { readerKey } from '../../inference/consumers/consumers.ts';
 import { positionsOfReader } from '../../inference/consumers/readers.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { OffsetReset } from '../../model/fetch-position.ts';
+import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 
@@ -41,8 +41,8 @@ export const recordsPassedOver: Rule = {
       'Correct an offset beyond the end of the log where the application stores it.',
   },
   causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
-  *find(cluster) {
-    const all = positionsOf(cluster).flatMap((position) => jumpOf(cluster, position) ?? []);
+  *find(model) {
+    const all = positionsOf(model).flatMap((position) => jumpOf(model, position) ?? []);
     const distinct = grouped(all, (jump) => [readerKey(jump), jump.from]).map(([jump]) => jump);
     const keyOf = ({ origin: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
     for (const jumps of grouped(distinct, keyOf)) yield describe(jumps);
@@ -50,12 +50,12 @@ export const recordsPassedOver: Rule = {
 };
 
 /** Null if the offset was valid after all, as when it was served later: a follower or a new leader was just behind (KIP-392). */
-function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
+function jumpOf(model: Model, position: FetchPosition): Jump | null {
   const { reset, topic, partition, group } = position;
   if (reset === null) return null;
   const { origin, from } = reset;
   const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.origin.first, origin.last);
-  const to = reset.to >= 0 ? reset.to : (positionsOfReader(cluster, position).find(isNext)?.firstOffset ?? -1);
+  const to = reset.to >= 0 ? reset.to : (positionsOfReader(model, position).find(isNext)?.firstOffset ?? -1);
   const { log } = partition;
   const logStart = reset.logStart >= 0 ? reset.logStart : (log?.logStartOffset ?? -1);
   const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(origin.last)) ?? -1);

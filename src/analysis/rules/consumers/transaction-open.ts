@@ -11,8 +11,8 @@ import * as say from '../../findings/say.ts';
 import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { aboutConsumers, fullNames } from './shared/wording.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
@@ -49,43 +49,43 @@ export const transactionOpen: Rule = {
       'Abort only the transactions that this command lists.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
-  *find(cluster) {
-    const all = [...blockedIn(cluster)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
+  *find(model) {
+    const all = [...blockedIn(model)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
     const keyOf = ({ position, owner, wait }: Blocked) => [position.topic, owner?.transactionalId, wait.isOver];
-    for (const same of grouped(all, keyOf)) yield describe(cluster, same);
+    for (const same of grouped(all, keyOf)) yield describe(model, same);
   },
 };
 
-const writersByNumberAndServer = derived((cluster) =>
-  indexed(writersOf(cluster), ({ partition, origin }) => `${partition.index} ${origin.server}`),
+const writersByNumberAndServer = derived((model) =>
+  indexed(writersOf(model), ({ partition, origin }) => `${partition.index} ${origin.server}`),
 );
-const writersByPartition = derived((cluster) => indexed(writersOf(cluster), ({ partition }) => partition));
-const writersById = derived((cluster) => indexed(writersOf(cluster), ({ transactionalId }) => transactionalId));
+const writersByPartition = derived((model) => indexed(writersOf(model), ({ partition }) => partition));
+const writersById = derived((model) => indexed(writersOf(model), ({ transactionalId }) => transactionalId));
 
-function* blockedIn(cluster: Cluster): Generator<Blocked> {
-  for (const position of positionsOf(cluster)) {
+function* blockedIn(model: Model): Generator<Blocked> {
+  for (const position of positionsOf(model)) {
     const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
     if (!wait) continue;
-    const owner = writerAt(cluster, position, wait.offset);
-    const suspects = (owner ? writersById(cluster).get(owner.transactionalId) : writersByPartition(cluster).get(position.partition)) ?? [];
+    const owner = writerAt(model, position, wait.offset);
+    const suspects = (owner ? writersById(model).get(owner.transactionalId) : writersByPartition(model).get(position.partition)) ?? [];
     // The end of the transaction may be visible only on another connection.
     const stable = position.partition.log?.lastStableOffset ?? 0;
     const isOver = wait.isOver || stable > wait.offset;
-    yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(cluster, suspects, wait) };
+    yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(model, suspects, wait) };
   }
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
-function writerAt(cluster: Cluster, { partition, origin }: FetchPosition, offset: number): Writer | undefined {
+function writerAt(model: Model, { partition, origin }: FetchPosition, offset: number): Writer | undefined {
   const beganThere = ({ starts }: Writer) => starts.includes(offset);
-  const alike = writersByNumberAndServer(cluster).get(`${partition.index} ${origin.server}`) ?? [];
-  return writersByPartition(cluster).get(partition)?.find(beganThere) ?? guessByTopic(partition.topic, alike.filter(beganThere));
+  const alike = writersByNumberAndServer(model).get(`${partition.index} ${origin.server}`) ?? [];
+  return writersByPartition(model).get(partition)?.find(beganThere) ?? guessByTopic(partition.topic, alike.filter(beganThere));
 }
 
 /** Null if the writers seem to have stopped, but the capture would not show their requests. */
-function haveStoppedWriting(cluster: Cluster, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
+function haveStoppedWriting(model: Model, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
   if (!writers.every(({ origin }) => elapsed(origin.last, until.last) >= MIN_MILLIS)) return false;
-  return writers.length > 0 && writers.every(({ origin }) => wouldShow(cluster, origin, origin.last, until.last)) ? true : null;
+  return writers.length > 0 && writers.every(({ origin }) => wouldShow(model, origin, origin.last, until.last)) ? true : null;
 }
 
 /** Whether another transaction in the partition took about as long, so that this duration is normal. */
@@ -102,7 +102,7 @@ function harmOf(same: NonEmpty<Blocked>): Harm | null {
 }
 
 /** `same` are the consumers that one transaction blocks in one topic, with the longest wait first. */
-function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
+function describe(model: Model, same: NonEmpty<Blocked>): Finding {
   const [{ position, wait, owner }] = same;
   const { topic } = position;
   const consumers = same.map((each) => each.position);
@@ -115,7 +115,7 @@ function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
   const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.origin.client)}`;
   const duration = say.duration(waitMillis(wait));
   // A consumer that stops fetching the partition doesn't learn when the transaction ends.
-  const isPast = wait.isOver || elapsed(wait.until.last, cluster.capture.end) >= MIN_MILLIS;
+  const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= MIN_MILLIS;
   const isOpen = message`${isPast ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
   const is = isPast ? 'was' : 'is';
   // Offsets also count transaction markers.

@@ -10,8 +10,8 @@ import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member, Status } from '../../model/members.ts';
+import { derived, type Model } from '../../model/model.ts';
 import { groupFields } from './shared/group-findings.ts';
 
 /**
@@ -55,7 +55,7 @@ const blockingStatuses = new Map<string, Explanation>([
   ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],
 ]);
 
-const failuresByClient = derived((cluster) => indexed(failuresOf(cluster), ({ origin }) => origin.client));
+const failuresByClient = derived((model) => indexed(failuresOf(model), ({ origin }) => origin.client));
 
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',
@@ -70,9 +70,9 @@ export const assignmentEmpty: Rule = {
       'and no Kafka Streams application keeps state for the topic. Adding partitions cannot be undone. If each member should get all ' +
       'records, first choose its auto.offset.reset, and then give it its own group.id.',
   },
-  *find(cluster) {
-    for (const membership of memberships(cluster).values()) {
-      const finding = blockedByStatus(cluster, membership) ?? idleMembers(cluster, membership);
+  *find(model) {
+    for (const membership of memberships(model).values()) {
+      const finding = blockedByStatus(model, membership) ?? idleMembers(model, membership);
       if (finding !== null) yield finding;
     }
   },
@@ -83,7 +83,7 @@ function blockingStatus(member: Member): Status | undefined {
 }
 
 /** A finding for the members of a Streams group whose coordinator said, in their last heartbeat, why it assigns no tasks. */
-function blockedByStatus(cluster: Cluster, membership: Membership): Finding | null {
+function blockedByStatus(model: Model, membership: Membership): Finding | null {
   const { group, members } = membership;
   const status = members.map(blockingStatus).find(Boolean);
   if (status === undefined) return null;
@@ -94,13 +94,11 @@ function blockedByStatus(cluster: Cluster, membership: Membership): Finding | nu
   const { first, last } = spanOf([since.last, ...blocked.map(({ latest }) => latest.last)]);
   const millis = elapsed(first, last);
   const hasRecovered = members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
-  const unknownTopics = clients
-    .flatMap((client) => failuresByClient(cluster).get(client) ?? [])
-    .filter(({ code }) => code === UNKNOWN_TOPIC);
+  const unknownTopics = clients.flatMap((client) => failuresByClient(model).get(client) ?? []).filter(({ code }) => code === UNKNOWN_TOPIC);
   return {
     title: message`${name === 'STALE_TOPOLOGY' ? 'a member of ' : ''}Streams ${say.group(group)} got no tasks because ${plain(cause)}`,
     text: [
-      message`the coordinator gave ${say.listed(blocked.map((each) => memberName(cluster, each)))} the status ${plain(name)}`,
+      message`the coordinator gave ${say.listed(blocked.map((each) => memberName(model, each)))} the status ${plain(name)}`,
       message`it said ${say.quoted(detail)}`,
       hasRecovered && message`another member got tasks later`,
     ],
@@ -116,15 +114,15 @@ function blockedByStatus(cluster: Cluster, membership: Membership): Finding | nu
   };
 }
 
-function idleMembers(cluster: Cluster, membership: Membership): Finding | null {
+function idleMembers(model: Model, membership: Membership): Finding | null {
   const { group } = membership;
-  const topics = [...(topicsByGroup(cluster).get(group) ?? [])];
+  const topics = [...(topicsByGroup(model).get(group) ?? [])];
   const members = membership.members.filter(({ generation }) => generation > 0);
   const empty = members.filter(
-    ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(cluster, latest, assignment.since, latest.last),
+    ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(model, latest, assignment.since, latest.last),
   );
   const since = empty.at(-1)?.assignment?.since;
-  const pattern = empty.map((member) => cluster.groups.participants.of(member)?.pattern).find(Boolean);
+  const pattern = empty.map((member) => model.groups.participants.of(member)?.pattern).find(Boolean);
   if (since === undefined || (topics.length === 0 && pattern === undefined)) return null;
   // The capture shows only those matches of a pattern that were assigned.
   const partitionCount = pattern === undefined ? sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN) : Number.NaN;
@@ -136,9 +134,9 @@ function idleMembers(cluster: Cluster, membership: Membership): Finding | null {
   const who = idle.length === 1 ? say.client(member.latest.client) : say.counted(idle.length, 'member');
   const when = idle.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
   return {
-    title: message`${say.group(group)} ${idle.every((each) => isGone(cluster, each)) ? 'had' : 'has'} no partition for ${who}`,
+    title: message`${say.group(group)} ${idle.every((each) => isGone(model, each)) ? 'had' : 'has'} no partition for ${who}`,
     text: [
-      message`no partition was assigned to ${say.listed(idle.map((each) => memberName(cluster, each)))} in ${say.group(group)}${when}`,
+      message`no partition was assigned to ${say.listed(idle.map((each) => memberName(model, each)))} in ${say.group(group)}${when}`,
       memberCount > partitionCount
         ? message`the capture shows ${memberCount} members for ${say.counted(partitionCount, 'partition')} of ${say.topics(topics)}`
         : message`the group subscribes to ${pattern === undefined ? say.topics(topics) : message`the pattern ${say.quoted(pattern)}`}`,
@@ -150,6 +148,6 @@ function idleMembers(cluster: Cluster, membership: Membership): Finding | null {
     ...sentBy(member.origin),
     // The JoinGroup has the subscription that led to the assignment.
     ...groupFields(membership),
-    evidence: { view: 'trace', resource: group, since: cluster.groups.participants.of(member)?.join?.first, page: group },
+    evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.first, page: group },
   };
 }

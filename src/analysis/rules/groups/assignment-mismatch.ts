@@ -10,7 +10,7 @@ import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { groupFields } from './shared/group-findings.ts';
 
@@ -36,21 +36,21 @@ export const assignmentMismatch: Rule = {
       "First copy the old group's offsets to a new group. Without them, auto.offset.reset decides where the new group begins. " +
       'Then give each application its own group.id.',
   },
-  *find(cluster) {
-    const latestRebalances = new Map(rebalancesOf(cluster).map((rebalance) => [rebalance.group, rebalance]));
-    for (const membership of memberships(cluster).values()) {
+  *find(model) {
+    const latestRebalances = new Map(rebalancesOf(model).map((rebalance) => [rebalance.group, rebalance]));
+    for (const membership of memberships(model).values()) {
       const { group, members, latest } = membership;
       const rebalance = latestRebalances.get(group);
       if (!rebalance?.isClassic || members.some(({ generation }) => generation > (rebalance.generation ?? 0))) continue;
       const millis = elapsed(rebalance.last, latest.last);
       if (millis < LASTING_MILLIS) continue;
-      const wrong = rebalance.participants.flatMap((each) => wrongAssignmentOf(cluster, rebalance, each) ?? []);
-      const unassigned = unassignedTopics(cluster, rebalance);
+      const wrong = rebalance.participants.flatMap((each) => wrongAssignmentOf(model, rebalance, each) ?? []);
+      const unassigned = unassignedTopics(model, rebalance);
       if (wrong.length + unassigned.length === 0) continue;
       yield {
         title: message`the assignment of ${say.group(group)} does not match its members' subscriptions`,
         text: [
-          ...describeWrong(cluster, group, wrong),
+          ...describeWrong(model, group, wrong),
           unassigned.length > 0 &&
             message`nobody was assigned ${say.topics(unassigned)}, although members of ${say.group(group)} subscribe to ${unassigned.length === 1 ? 'it' : 'them'}`,
         ],
@@ -72,33 +72,33 @@ export const assignmentMismatch: Rule = {
   },
 };
 
-function wrongAssignmentOf(cluster: Cluster, { group }: Rebalance, participant: Participant): WrongAssignment | null {
-  const subscribed = subscribedTopics(cluster, participant);
+function wrongAssignmentOf(model: Model, { group }: Rebalance, participant: Participant): WrongAssignment | null {
+  const subscribed = subscribedTopics(model, participant);
   if (subscribed === null) return null;
-  const [assigned, wanted] = [assignedPartitions(cluster, participant), new Set(subscribed)];
+  const [assigned, wanted] = [assignedPartitions(model, participant), new Set(subscribed)];
   const topic = assigned.find((partition) => !wanted.has(partition.topic))?.topic;
   if (topic === undefined) return null;
   // A member that subscribes by pattern may read the topic anyway, which its commits show.
-  const lags = offsetsByGroup(cluster).get(group) ?? [];
+  const lags = offsetsByGroup(model).get(group) ?? [];
   if (lags.some((lag) => lag.member === participant.member && lag.topic === topic)) return null;
   return { participant, subscribed, topic, partitions: assigned.filter((partition) => partition.topic === topic) };
 }
 
 /** Existing topics that nobody was assigned, and that only members other than the leader subscribe to. */
-function unassignedTopics(cluster: Cluster, { leader, participants }: Rebalance): Topic[] {
+function unassignedTopics(model: Model, { leader, participants }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
-  const topicsOf = (participant: Participant) => subscribedTopics(cluster, participant) ?? [];
-  const assigned = participants.flatMap((each) => assignedPartitions(cluster, each).map(({ topic }) => topic));
+  const topicsOf = (participant: Participant) => subscribedTopics(model, participant) ?? [];
+  const assigned = participants.flatMap((each) => assignedPartitions(model, each).map(({ topic }) => topic));
   const known = new Set([...topicsOf(leader), ...assigned]);
   // Members mostly share one list of topics.
   const subscribed = new Set([...indexed(participants, ({ topics }) => topics).values()].flatMap(([first]) => topicsOf(first)));
   return [...subscribed].filter((topic) => !known.has(topic) && topic.partitionCount);
 }
 
-function describeWrong(cluster: Cluster, group: Group, [first, ...others]: readonly WrongAssignment[]): Sentences {
+function describeWrong(model: Model, group: Group, [first, ...others]: readonly WrongAssignment[]): Sentences {
   if (first === undefined) return [];
   const { participant, subscribed, partitions } = first;
-  const who = participant.member ? memberName(cluster, participant.member) : message`member ${say.quoted(participant.memberId)}`;
+  const who = participant.member ? memberName(model, participant.member) : message`member ${say.quoted(participant.memberId)}`;
   return [
     message`${who} in ${say.group(group)} subscribes to ${subscribed.length === 0 ? 'nothing' : say.topics(subscribed)}, but got ${say.partitions(partitions)}`,
     others.length > 0 && message`the same happened to ${say.counted(others.length, 'other member')}`,

@@ -25,9 +25,9 @@ export const clientsFenced: Rule = {
     routineWhen: 'It happens once, when a new instance replaces one that is still shutting down.',
     action: 'Give each instance an id of its own, or stop the duplicate.',
   },
-  *find(cluster) {
-    const all = fencingsOf(cluster).filter(({ origin, rival }) => mayBeOneCluster(cluster, origin.server, rival.server));
-    for (const fencings of grouped(all, ({ group, id, origin }) => [group, id, clusterIdOf(cluster, origin.server)])) {
+  *find(model) {
+    const all = fencingsOf(model).filter(({ origin, rival }) => mayBeOneCluster(model, origin.server, rival.server));
+    for (const fencings of grouped(all, ({ group, id, origin }) => [group, id, clusterIdOf(model, origin.server)])) {
       const [{ group, id, origin, takenAt, errorCode }] = fencings;
       const sharedId = group
         ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}`
@@ -53,8 +53,8 @@ export const clientsFenced: Rule = {
         subjects: fenced,
       };
     }
-    const repeats = [...cluster.exclusiveIds.repeatedCommits.values()];
-    for (const same of grouped(repeats, ({ origin }) => [origin.client.host, clusterIdOf(cluster, origin.server)]))
+    const repeats = [...model.exclusiveIds.repeatedCommits.values()];
+    for (const same of grouped(repeats, ({ origin }) => [origin.client.host, clusterIdOf(model, origin.server)]))
       yield describeRepeats(same);
   },
 };

@@ -5,8 +5,8 @@ import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/me
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { endOf, rejoinLoops } from '../../inference/groups/rejoins.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
 
 /** A few members that start one by one cause fewer rebalances than this. */
@@ -25,13 +25,13 @@ export const groupStartedOver: Rule = {
       'If the application was not deployed or scaled, look for subscriptions that change. With static membership, a restart within the ' +
       'session timeout causes no rebalance. For that, give each consumer its own group.instance.id. Consumers that share one are fenced.',
   },
-  *find(cluster) {
-    for (const [membership, loops] of rejoinLoops(cluster)) {
+  *find(model) {
+    for (const [membership, loops] of rejoinLoops(model)) {
       const { group, members } = membership;
       const rebalances = loops.length > 0 ? null : effectiveRebalances(membership);
       if (rebalances === null || rebalances.count < MANY_REBALANCES) continue;
       const clients = members.map(({ origin }) => origin.client);
-      const changes = changesDuring(cluster, members, rebalances);
+      const changes = changesDuring(model, members, rebalances);
       const replaced = replacementText(changes, rebalances);
       const events = replaced ? [replaced] : changeTexts(changes);
       yield {
@@ -57,11 +57,11 @@ interface Changes {
 }
 
 /** Only the changes that can have caused a rebalance in this span. */
-function changesDuring(cluster: Cluster, members: readonly Member[], { first, last }: Span): Changes {
+function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): Changes {
   const isInTime = (member: Member, at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > member.sessionTimeoutMillis);
   return {
     joined: members.filter(({ isNew, generation, origin }) => isNew && generation > 0 && !isAfter(origin.first, last)),
-    gone: members.filter((member) => isGone(cluster, member) && isInTime(member, endOf(member).first)),
+    gone: members.filter((member) => isGone(model, member) && isInTime(member, endOf(member).first)),
   };
 }
 

@@ -11,8 +11,8 @@ import { pollTimeoutsOf } from '../../inference/groups/poll-timeouts.ts';
 import { endOf, type Loop, mostly, type Rejoin, rejoinLoops } from '../../inference/groups/rejoins.ts';
 import { removalOf } from '../../inference/groups/removals.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import { PENDING } from '../../model/participants.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
 import { describePollTimeouts, describeRemovals, type LoopRebalances } from './shared/timeout-findings.ts';
@@ -36,18 +36,18 @@ export const groupUnsettled: Rule = {
       'If the consumer exceeds max.poll.interval.ms, raise that limit or lower max.poll.records. If it restarts or its session expires, read its log.',
   },
   causedBy: ['clients-fenced', 'broker-unresponsive', ...networkCauses],
-  *find(cluster) {
-    for (const membership of memberships(cluster).values()) {
-      const removals = membership.members.flatMap((member) => removalOf(cluster, member) ?? []);
-      const pollTimeouts = pollTimeoutsOf(cluster, membership);
-      const loops = (rejoinLoops(cluster).get(membership) ?? []).filter(({ isJob }) => !isJob);
+  *find(model) {
+    for (const membership of memberships(model).values()) {
+      const removals = membership.members.flatMap((member) => removalOf(model, member) ?? []);
+      const pollTimeouts = pollTimeoutsOf(model, membership);
+      const loops = (rejoinLoops(model).get(membership) ?? []).filter(({ isJob }) => !isJob);
       const [afterRemovals, afterPollTimeouts] = [loopsAfter(removals, loops), loopsAfter(pollTimeouts, loops)];
-      if (isNonEmpty(removals)) yield describeRemovals(cluster, membership, removals, rebalancesIn(cluster, membership, afterRemovals));
+      if (isNonEmpty(removals)) yield describeRemovals(model, membership, removals, rebalancesIn(model, membership, afterRemovals));
       if (isNonEmpty(pollTimeouts))
-        yield describePollTimeouts(cluster, membership, pollTimeouts, rebalancesIn(cluster, membership, afterPollTimeouts));
+        yield describePollTimeouts(model, membership, pollTimeouts, rebalancesIn(model, membership, afterPollTimeouts));
       const explained = new Set([...afterRemovals, ...afterPollTimeouts]);
       const others = loops.filter((loop) => !explained.has(loop));
-      const finding = describeLoops(cluster, membership, others);
+      const finding = describeLoops(model, membership, others);
       if (finding !== null) yield finding;
     }
   },
@@ -60,18 +60,18 @@ function loopsAfter(timeouts: readonly { readonly member: Member }[], loops: rea
 }
 
 /** The rebalances of some loops; null if there were none. */
-function rebalancesIn(cluster: Cluster, membership: Membership, loops: readonly Loop[]): LoopRebalances | null {
+function rebalancesIn(model: Model, membership: Membership, loops: readonly Loop[]): LoopRebalances | null {
   const rejoins = loops.flatMap((loop) => loop.rejoins);
   const span = rejoins.length > 0 ? rebalancesDuring(membership, rejoins) : null;
   if (span === null) return null;
-  const stableMillis = stableMillisAfter(cluster, membership, span.last);
+  const stableMillis = stableMillisAfter(model, membership, span.last);
   const hasSettled = stableMillis > 2 * elapsed(span.first, span.last);
   return { span, settled: hasSettled && message`the group was then stable for ${say.duration(stableMillis)}` };
 }
 
-function describeLoops(cluster: Cluster, membership: Membership, loops: readonly Loop[]): Finding | null {
+function describeLoops(model: Model, membership: Membership, loops: readonly Loop[]): Finding | null {
   const { group } = membership;
-  const { span: rebalances, settled } = rebalancesIn(cluster, membership, loops) ?? {};
+  const { span: rebalances, settled } = rebalancesIn(model, membership, loops) ?? {};
   if (loops[0] === undefined || !rebalances) return null;
   const rejoins = loops.flatMap((loop) => loop.rejoins);
   const clients = rejoins.map(({ after }) => after.origin.client);
@@ -104,11 +104,11 @@ function rebalancesDuring({ rebalancedAt }: Membership, rejoins: readonly Rejoin
 }
 
 /** The time until the next rebalance, until a member was gone, or else until the group's last request. */
-function stableMillisAfter(cluster: Cluster, { members, participants, rebalancedAt, latest }: Membership, at: PacketPosition): number {
+function stableMillisAfter(model: Model, { members, participants, rebalancedAt, latest }: Membership, at: PacketPosition): number {
   const pending = participants.flatMap(({ generation, origin }) => (generation === PENDING ? origin.first : []));
-  const gone = members.flatMap((member) => (isGone(cluster, member) ? endOf(member).first : []));
+  const gone = members.flatMap((member) => (isGone(model, member) ? endOf(member).first : []));
   const until = spanOf([...[...rebalancedAt, ...pending, ...gone].filter((each) => isAfter(each, at)), latest.last]).first;
-  return wouldShow(cluster, { server: latest.server }, at, until) ? elapsed(at, until) : 0;
+  return wouldShow(model, { server: latest.server }, at, until) ? elapsed(at, until) : 0;
 }
 
 /** Only a member that sent LeaveGroup, or the heartbeat that replaces it, has left. */

@@ -17,8 +17,8 @@ import { wouldShow } from '../../inference/coverage.ts';
 import { type Expiry, expiriesOf } from '../../inference/groups/expiries.ts';
 import { FIRST_GENERATION, type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import { groupFields } from './shared/group-findings.ts';
 
 /** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
@@ -77,15 +77,15 @@ export const rebalanceSlow: Rule = {
       'max.poll.records. `summary --rows rebalance` lists the members of each rebalance.',
   },
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkCauses],
-  find: (cluster) => Array.from(indexed(detect(cluster), ({ rebalance }) => rebalance.group).values(), (waits) => describe(cluster, waits)),
+  find: (model) => Array.from(indexed(detect(model), ({ rebalance }) => rebalance.group).values(), (waits) => describe(model, waits)),
 };
 
 /** The longest wait of each slow rebalance. */
-function detect(cluster: Cluster): Wait[] {
-  return rebalancesOf(cluster).flatMap((rebalance) => {
-    const forJoins = waitForMembers(cluster, rebalance) ?? waitForCoordinator(cluster, rebalance);
-    const forExpiries = (expiriesOf(cluster).get(rebalance) ?? []).map((expiry) => waitForExpiry(cluster, expiry));
-    const waits = [forJoins, waitForLeader(cluster, rebalance), ...forExpiries];
+function detect(model: Model): Wait[] {
+  return rebalancesOf(model).flatMap((rebalance) => {
+    const forJoins = waitForMembers(model, rebalance) ?? waitForCoordinator(model, rebalance);
+    const forExpiries = (expiriesOf(model).get(rebalance) ?? []).map((expiry) => waitForExpiry(model, expiry));
+    const waits = [forJoins, waitForLeader(model, rebalance), ...forExpiries];
     const slow = waits.flatMap((wait) => (wait && wait.millis >= SLOW_MILLIS ? wait : []));
     return isNonEmpty(slow) ? longest(slow) : [];
   });
@@ -95,13 +95,13 @@ function longest(waits: NonEmpty<Wait>): Wait {
   return waits.reduce((one, other) => (other.millis > one.millis ? other : one));
 }
 
-function waitForLeader(cluster: Cluster, rebalance: Rebalance): Wait | null {
+function waitForLeader(model: Model, rebalance: Rebalance): Wait | null {
   const { group, generation, joinedAt, syncedAt, last, leader, participants, unsynced } = rebalance;
   if (!leader?.member) return null;
   const { member, join, sync } = leader;
   const wait = { rebalance, members: [member] };
   if (unsynced.includes(member)) {
-    const { members, latest } = memberships(cluster).get(group) as Membership;
+    const { members, latest } = memberships(model).get(group) as Membership;
     const isUnanswered = participants.some(({ sync }) => sync && wasLeftWaiting(sync.responseState));
     const isStillWaiting = isUnanswered && members.every((each) => each.generation <= (generation ?? 0));
     return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinedAt, isStillWaiting ? latest.last : last) };
@@ -114,15 +114,15 @@ function waitForLeader(cluster: Cluster, rebalance: Rebalance): Wait | null {
 }
 
 /** The time from the last sign of a member until the others went on without it. */
-function waitForExpiry(cluster: Cluster, { member, rebalance, partitions }: Expiry): Wait {
-  const { ended, outcome } = connectionOf(cluster, member.latest) ?? {};
+function waitForExpiry(model: Model, { member, rebalance, partitions }: Expiry): Wait {
+  const { ended, outcome } = connectionOf(model, member.latest) ?? {};
   const hasClosed = ended && outcome === 'closed-by-client' && isAfter(rebalance.first, ended);
   const since = hasClosed ? ended : member.latest.last;
   const reason = hasClosed ? 'member-disconnected' : 'member-silent';
   return { rebalance, reason, members: [member], millis: elapsed(since, rebalance.first), since, partitions };
 }
 
-function waitForMembers(cluster: Cluster, rebalance: Rebalance): Wait | null {
+function waitForMembers(model: Model, rebalance: Rebalance): Wait | null {
   const { first, joinedAt, isClassic, participants, late, absent, retained } = rebalance;
   if (!isClassic) {
     const millis = maxOf(participants, ({ revocationMillis = 0 }) => revocationMillis);
@@ -132,7 +132,7 @@ function waitForMembers(cluster: Cluster, rebalance: Rebalance): Wait | null {
   const wait = { rebalance, millis: elapsed(first, joinedAt) };
   if (retained.length > 0) {
     const ids = new Set(retained.map(({ id }) => id));
-    const partitions = participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(cluster, each) : []));
+    const partitions = participants.flatMap((each) => (ids.has(each.memberId) ? assignedPartitions(model, each) : []));
     return { ...wait, reason: 'static-member-gone', members: retained, partitions };
   }
   if (late.length > 0) return { ...wait, reason: 'rejoined-late', members: late };
@@ -142,21 +142,21 @@ function waitForMembers(cluster: Cluster, rebalance: Rebalance): Wait | null {
 }
 
 /** The wait for the JoinGroup responses, for when no member in the capture explains it. */
-function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null {
+function waitForCoordinator(model: Model, rebalance: Rebalance): Wait | null {
   const { server, first, joinedAt, isClassic, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
-  if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(cluster, join, join.first, joinedAt))) return null;
+  if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(model, join, join.first, joinedAt))) return null;
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
   const wait = { rebalance, members: [], millis: elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt) };
   if (!participants.some(({ isNew }) => isNew === false)) return { ...wait, reason: 'only-new-members' };
   // A capture at the coordinator lacks only the members that fell silent before it began.
   const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
-  const mayLackMember = !isCapturedAtServer(cluster, server) || elapsed(cluster.capture.start, first) < sessionMillis;
+  const mayLackMember = !isCapturedAtServer(model, server) || elapsed(model.capture.start, first) < sessionMillis;
   return { ...wait, reason: mayLackMember ? 'unseen-member' : 'coordinator' };
 }
 
 /** Whether the initial delay of a new group can account for a wait. */
-function mayBeInitialDelay({ configs }: Cluster, { rebalance: { generation, server, first }, millis }: Wait): boolean {
+function mayBeInitialDelay({ configs }: Model, { rebalance: { generation, server, first }, millis }: Wait): boolean {
   const broker = configs.ofBrokerAt(server);
   const delayMillis = Number((broker && configs.valueAt(broker, INITIAL_DELAY, first, server))?.value ?? Infinity);
   // The coordinator waits for another whole delay if a member joined during the last one.
@@ -164,15 +164,15 @@ function mayBeInitialDelay({ configs }: Cluster, { rebalance: { generation, serv
 }
 
 /** The finding about a group's slow rebalances, which tells of the longest. */
-function describe(cluster: Cluster, waits: NonEmpty<Wait>): Finding {
+function describe(model: Model, waits: NonEmpty<Wait>): Finding {
   const wait = longest(waits);
   const { rebalance, reason, members, millis, since, partitions = [] } = wait;
   const { group, generation, participants, late, absent, first, last } = rebalance;
-  const membership = memberships(cluster).get(group) as Membership;
+  const membership = memberships(model).get(group) as Membership;
   const verb = generation === null ? 'has been waiting' : 'waited';
   const effect = message`${say.group(group)} ${verb} ${say.duration(millis)} ${since ? 'for' : 'in'} a rebalance`;
   const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(waits, (each) => each.millis), effect } as const;
-  const { title, text, probableCause } = wordsFor(cluster, wait, effect);
+  const { title, text, probableCause } = wordsFor(model, wait, effect);
   const configKeys = reason === 'only-new-members' ? [INITIAL_DELAY] : [];
   // A member that is gone sent its last request before the rebalance began.
   const lastRequests = [...absent, ...(since ? members : [])].map(({ latest }) => latest.first);
@@ -197,9 +197,9 @@ function describe(cluster: Cluster, waits: NonEmpty<Wait>): Finding {
 }
 
 /** `waited` begins a sentence: `group "a" waited 20 s in a rebalance`. */
-function wordsFor(cluster: Cluster, wait: Wait, waited: Message): Pick<Finding, 'title' | 'text' | 'probableCause'> {
+function wordsFor(model: Model, wait: Wait, waited: Message): Pick<Finding, 'title' | 'text' | 'probableCause'> {
   const { rebalance, reason, members, millis, partitions = [] } = wait;
-  const who = say.listed(members.map((member) => memberName(cluster, member)));
+  const who = say.listed(members.map((member) => memberName(model, member)));
   const they = members.length === 1 ? 'that member' : 'those members';
   const [forLeader, forCoordinator] = [message`${waited} for its leader`, message`${waited} for its coordinator`];
   switch (reason) {
@@ -253,7 +253,7 @@ function wordsFor(cluster: Cluster, wait: Wait, waited: Message): Pick<Finding, 
       const isNew = rebalance.generation === FIRST_GENERATION;
       const history = isNew ? message`the group was new` : message`the capture shows no member of the previous generation in it`;
       const delay = message`its coordinator waited for more members, as ${say.configKey(INITIAL_DELAY)} requires`;
-      return { title: forCoordinator, text: [waited, history], probableCause: mayBeInitialDelay(cluster, wait) && delay };
+      return { title: forCoordinator, text: [waited, history], probableCause: mayBeInitialDelay(model, wait) && delay };
     }
   }
 }

@@ -6,7 +6,7 @@ import { unreadData } from '../../entities/connections.ts';
 import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { onlyCapturedSide } from '../../inference/coverage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 /** The diagnostics that mean that packets are missing, each with a phrase for the title. The first that occurs is used. */
 const TITLES = [
@@ -29,13 +29,13 @@ export const captureIncomplete: Rule = {
     routineWhen: 'What is missing does not concern your question.',
     action: 'Capture again with -s 0 and a larger buffer (-B), give the TLS secrets with --keylog, or narrow the question with filters.',
   },
-  *find(cluster) {
-    const { record, start, end } = cluster.capture;
+  *find(model) {
+    const { record, start, end } = model.capture;
     if (record === null) return;
-    const missing = missingPackets(cluster, record);
+    const missing = missingPackets(model, record);
     // A file that is damaged at its beginning has no packets. The finding about the damage already explains that.
     const unread = record.connections.kafka > 0 || (record.packets === 0 && missing !== null) ? null : nothingRead(record);
-    for (const gap of [missing, limitReached(cluster), unread]) {
+    for (const gap of [missing, limitReached(model), unread]) {
       if (gap === null) continue;
       const harm = { kind: 'unseen', count: gap.count } as const;
       yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, ...gap };
@@ -43,15 +43,15 @@ export const captureIncomplete: Rule = {
   },
 };
 
-function missingPackets(cluster: Cluster, { connections, frames }: SummaryRecord): Gap | null {
-  const unread = unreadData(cluster).filter(hidesTraffic);
+function missingPackets(model: Model, { connections, frames }: SummaryRecord): Gap | null {
+  const unread = unreadData(model).filter(hidesTraffic);
   const missing = TITLES.flatMap(([diagnostic]) => unread.filter((each) => each.diagnostic === diagnostic));
   const title = TITLES.find(([diagnostic]) => diagnostic === missing[0]?.diagnostic)?.[1];
   if (title === undefined) return null;
   const parts = unreadPhrases(missing).map(plain);
   // Kafka would have been recognised between the gaps, unlike in packets that were all cut short.
   const isOfOtherProtocols = connections.kafka + frames.responses === 0 && missing.every(({ diagnostic }) => diagnostic === 'tcp-gap');
-  const onlySide = onlyCapturedSide(cluster);
+  const onlySide = onlyCapturedSide(model);
   return {
     title: message`the capture is incomplete: ${onlySide === null ? title : message`it has only the ${onlySide}`}`,
     text: [
@@ -66,9 +66,9 @@ function missingPackets(cluster: Cluster, { connections, frames }: SummaryRecord
   };
 }
 
-function limitReached(cluster: Cluster): Gap | null {
-  const limited = unreadData(cluster).find(({ diagnostic }) => diagnostic === 'answer-limited');
-  const dropped = [...cluster.limits.dropped].map(([what, count]) => plain(`${count} ${what}`));
+function limitReached(model: Model): Gap | null {
+  const limited = unreadData(model).find(({ diagnostic }) => diagnostic === 'answer-limited');
+  const dropped = [...model.limits.dropped].map(([what, count]) => plain(`${count} ${what}`));
   if (dropped.length === 0 && limited === undefined) return null;
   return {
     title: message`the capture exceeds a limit of the analysis`,

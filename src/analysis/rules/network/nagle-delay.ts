@@ -12,8 +12,8 @@ export const nagleDelay: Rule = {
     routineWhen: 'About 40 ms more for each request do not matter.',
     action: 'Set TCP_NODELAY in that client or proxy. In librdkafka, set socket.nagle.disable=true.',
   },
-  find: (cluster) =>
-    perFault(cluster, ['nagle'], ({ episodes }, parties, { count }) => {
+  find: (model) =>
+    perFault(model, ['nagle'], ({ episodes }, parties, { count }) => {
       const [sender, receiver] = fromAndTo(parties, episodes[0]?.sender);
       const average = say.duration(sumOf(episodes, ({ millis }) => millis) / count);
       return {

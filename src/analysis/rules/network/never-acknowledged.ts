@@ -8,7 +8,7 @@ import { isDuring, type Outage, outages } from '../../inference/brokers/outages.
 import type { Cause, SignName } from '../../inference/network/causes.ts';
 import { isUnconfirmed, longestOf, type PathFault } from '../../inference/network/path-faults.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { fromAndTo, idleBefore, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
 
 export const neverAcknowledged: Rule = {
@@ -31,12 +31,12 @@ export const neverAcknowledged: Rule = {
       'net.core.somaxconn. Otherwise check routes, firewalls and the silent host.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
-  find: (cluster) =>
-    perFault(cluster, unacknowledgedKinds, (fault, parties) => ({
-      ...describe(cluster, fault, parties),
+  find: (model) =>
+    perFault(model, unacknowledgedKinds, (fault, parties) => ({
+      ...describe(model, fault, parties),
       count: sumOf(fault.stalls, ({ retransmissions }) => retransmissions + 1),
       harm: harmOf(fault, parties),
-      explainedBy: outagesBehind(cluster, fault),
+      explainedBy: outagesBehind(model, fault),
     })),
 };
 
@@ -49,13 +49,13 @@ function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): 
 }
 
 /** The outages that explain a fault: of the server, or of a broker that is the client on this path, such as a follower. */
-function outagesBehind(cluster: Cluster, { stalls, first }: PathFault): Outage[] {
+function outagesBehind(model: Model, { stalls, first }: PathFault): Outage[] {
   const { server } = longestOf(stalls);
-  const nodeIds = [...atServers(cluster, [server]).brokers, ...clientsOf(cluster, stalls)].map(({ nodeId }) => nodeId);
-  return outages(cluster).filter((outage) => nodeIds.includes(outage.nodeId ?? -1) && isDuring(cluster, outage, server, first));
+  const nodeIds = [...atServers(model, [server]).brokers, ...clientsOf(model, stalls)].map(({ nodeId }) => nodeId);
+  return outages(model).filter((outage) => nodeIds.includes(outage.nodeId ?? -1) && isDuring(model, outage, server, first));
 }
 
-function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text' | 'probableCause' | 'doubt'> {
+function describe(model: Model, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text' | 'probableCause' | 'doubt'> {
   const { stalls, signs } = fault;
   const longest = longestOf(stalls);
   const [from, to] = fromAndTo(parties, longest.sender);
@@ -67,8 +67,8 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
   const connections = unique(stalls, ({ stream }) => stream).length;
   const probableCause = causeOf(fault, parties);
   const why = [
-    evidenceSentence(cluster, fault, parties),
-    othersServed(cluster, fault),
+    evidenceSentence(model, fault, parties),
+    othersServed(model, fault),
     !probableCause && message`the capture does not show why`,
   ];
   if (stalls.every(isUnconfirmed))
@@ -97,7 +97,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
 }
 
 /** A sentence about the sign that says most about the cause. */
-function evidenceSentence(cluster: Cluster, fault: PathFault, parties: Parties): Message | false {
+function evidenceSentence(model: Model, fault: PathFault, parties: Parties): Message | false {
   const { signs, causes, stalls } = fault;
   const has = (sign: SignName) => signs.includes(sign);
   const largest = (name: 'icmpMtu' | 'recoveryBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);
@@ -109,7 +109,7 @@ function evidenceSentence(cluster: Cluster, fault: PathFault, parties: Parties):
     return say.joined(', ', message`the network dropped full-size segments`, smaller, fallback);
   }
   if (causes.includes('idle-timeout'))
-    return message`${idleBefore(cluster, stalls)}${has('onlyIdleFailed') ? ', and another connection worked' : ''}`;
+    return message`${idleBefore(model, stalls)}${has('onlyIdleFailed') ? ', and another connection worked' : ''}`;
   if (has('firstDataIgnored')) return message`it was the first data of a new connection, and other connections worked`;
   if (has('pathDelivered')) return message`the network dropped it, while other data on that path arrived`;
   if (causes.includes('host-down')) return message`${receivingHosts(fault, parties)} silent in that time`;

@@ -5,7 +5,7 @@ import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { bothWays } from '../../inference/network/paths.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { otherHosts, type Parties, perFault, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
 
 /** From this loss rate on, loss affects the 99th percentile of request latency. */
@@ -23,18 +23,18 @@ export const packetLoss: Rule = {
       'Compare the paths, and look for a link or device that only the lossy ones share. ' +
       'Check its error and drop counters, and its bandwidth limits.',
   },
-  find: (cluster) => perFault(cluster, ['loss'], (fault, parties) => describe(cluster, fault, parties)),
+  find: (model) => perFault(model, ['loss'], (fault, parties) => describe(model, fault, parties)),
 };
 
-function describe(cluster: Cluster, fault: PathFault, { names, clientCount }: Parties): OwnFields {
+function describe(model: Model, fault: PathFault, { names, clientCount }: Parties): OwnFields {
   const total = (name: 'amount' | 'chances' | 'millis') => sumOf(fault.episodes, (episode) => episode[name]);
   const lost = total('amount');
   const sent = Math.max(lost, total('chances'));
   const longestMillis = maxOf(fault.episodes, (episode) => episode.longestMillis);
   const isHeavy = lost / sent >= HARMFUL_LOSS;
   const percent = Math.floor((1000 * lost) / sent) / 10;
-  const produce = slowestProduce(cluster, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
-  const others = indexed(servedMeanwhile(cluster, fault, fault.millis), ({ host }) => host);
+  const produce = slowestProduce(model, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
+  const others = indexed(servedMeanwhile(model, fault, fault.millis), ({ host }) => host);
   const withoutLoss = [...others.values()].filter((ofHost) => ofHost.every((path) => bothWays(path, 'lost') === 0)).flat();
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,

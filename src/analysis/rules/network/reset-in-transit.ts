@@ -15,8 +15,8 @@ export const resetInTransit: Rule = {
       'If the connections were idle, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
       "Otherwise read that device's log.",
   },
-  find: (cluster) =>
-    perFault(cluster, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clientCount }) => {
+  find: (model) =>
+    perFault(model, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clientCount }) => {
       const { client, server } = names;
       const [ttl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
       const allegedSender = otherSide(stalls[0]?.sender ?? 'client');
@@ -24,7 +24,7 @@ export const resetInTransit: Rule = {
       const interrupted = stalls.filter(({ millis }) => millis > 0).length;
       const circumstances = say.joined(
         ', and ',
-        kind === 'idle-reset' && idleBefore(cluster, stalls),
+        kind === 'idle-reset' && idleBefore(model, stalls),
         interrupted > 0 && message`${interrupted} had data in flight when the reset came`,
       );
       return {

@@ -7,7 +7,7 @@ import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cause } from '../../inference/network/causes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
 
 export const windowLimited: Rule = {
@@ -29,17 +29,17 @@ export const windowLimited: Rule = {
       'A broker that fetches as a follower uses replica.socket.receive.buffer.bytes. ' +
       'Linux caps them at net.core.wmem_max and net.core.rmem_max.',
   },
-  find: (cluster) => perFault(cluster, ['window'], (fault, parties) => describe(cluster, fault, parties)),
+  find: (model) => perFault(model, ['window'], (fault, parties) => describe(model, fault, parties)),
 };
 
-function describe(cluster: Cluster, fault: PathFault, parties: Parties): OwnFields {
+function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   const total = (name: 'amount' | 'millis' | 'events' | 'confirmed' | 'contradicted') => sumOf(fault.episodes, (episode) => episode[name]);
   const sender = fault.episodes[0]?.sender ?? 'client';
   const [from, to] = fromAndTo(parties, sender);
   const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
   const flight = plain(bytesText(Math.round(total('amount') / total('events'))));
   const rate = plain(`${bytesText(Math.round((1000 * total('amount')) / total('millis')))}/s`);
-  const produce = sender === 'client' && slowestProduce(cluster, fault, 2 * rttMillis);
+  const produce = sender === 'client' && slowestProduce(model, fault, 2 * rttMillis);
   const isScaleKnown = total('confirmed') + total('contradicted') > 0;
   return {
     title: message`throughput from ${from.short} to ${to.short} was limited to ${rate} per connection`,

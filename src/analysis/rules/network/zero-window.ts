@@ -24,8 +24,8 @@ export const zeroWindow: Rule = {
     action: 'Look for a long garbage collection, a paused process or slow processing on the side that stopped reading.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', 'throttled'],
-  find: (cluster) =>
-    perFault(cluster, ['client-window', 'server-window'], (fault, parties, fields) => {
+  find: (model) =>
+    perFault(model, ['client-window', 'server-window'], (fault, parties, fields) => {
       const { millis, presumedMillis, sender, outcome } = longestOf(fault.stalls);
       const [writer, reader] = fromAndTo(parties, sender);
       const pauses = runsOf(fault.stalls, -OVERLAP_MILLIS).length;
@@ -37,7 +37,7 @@ export const zeroWindow: Rule = {
         text: [
           message`${reader.full} stopped reading from ${writer.full} ${time}`,
           message`the reader's TCP receive window was closed (zero window), so the network was not at fault`,
-          othersServed(cluster, fault),
+          othersServed(model, fault),
         ],
         harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
         // A broker's problem can't explain why a client stopped reading.

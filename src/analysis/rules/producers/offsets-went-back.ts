@@ -21,8 +21,8 @@ export const offsetsWentBack: Rule = {
     action:
       "Look for a deletion of the topic or an election in the controller's log. If there was no deletion, check whether the records are in the topic.",
   },
-  find: (cluster) =>
-    lossEvents(possibleLossesOf(cluster)).map((losses) => (losses[0].doubt === 'retry' ? mayBeRetried(losses) : mayBeNewTopic(losses))),
+  find: (model) =>
+    lossEvents(possibleLossesOf(model)).map((losses) => (losses[0].doubt === 'retry' ? mayBeRetried(losses) : mayBeNewTopic(losses))),
 };
 
 function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {

@@ -28,12 +28,12 @@ export const partitionHot: Rule = {
       "Look at the record keys in the Produce requests, and at the producer's partitioner. " +
       'Adding partitions does not spread the records of one key.',
   },
-  *find(cluster) {
-    const all = [...logsOf(cluster).values()];
+  *find(model) {
+    const all = [...logsOf(model).values()];
     const busy = new Set(all.filter((log) => written(log) >= MIN_RECORDS).map(({ topic }) => topic));
     if (busy.size === 0) return;
     const servers = unique(all, ({ server }) => server);
-    const captured = new Set(atServers(cluster, servers).brokers);
+    const captured = new Set(atServers(model, servers).brokers);
     const candidates = all.filter(({ topic }) => busy.has(topic));
     for (const logs of indexed(candidates, ({ topic }) => topic).values()) {
       const finding = hotPartitionAmong(logs, captured);

@@ -36,11 +36,11 @@ export const producerBacklog: Rule = {
   },
   causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkCauses, 'answers-slow'],
   isUnspecific: true,
-  *find(cluster) {
-    const backlogs = [...cluster.producers.senders.values()]
+  *find(model) {
+    const backlogs = [...model.producers.senders.values()]
       .flatMap((sender) => backlogOf(sender) ?? [])
       .sort((one, other) => other.growth - one.growth);
-    for (const same of grouped(backlogs, ({ origin }) => [clusterIdOf(cluster, origin.server), origin.client.id])) {
+    for (const same of grouped(backlogs, ({ origin }) => [clusterIdOf(model, origin.server), origin.client.id])) {
       const [{ origin, growth, from, onset, peak, end, latest }] = same;
       const origins = same.map((each) => each.origin);
       const clients = unique(origins, ({ client }) => client);
@@ -63,9 +63,9 @@ export const producerBacklog: Rule = {
       });
     }
   },
-  sumUp(findings, cluster) {
-    const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => cluster.clients.of(id, host));
-    const [first, ...others] = byService(cluster, clients, (client) => client);
+  sumUp(findings, model) {
+    const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
+    const [first, ...others] = byService(model, clients, (client) => client);
     const who = first && others.length === 0 ? first.id : say.counted(new Set(clients).size, 'client');
     const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
     return {

@@ -7,7 +7,7 @@ import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { isFatalToProducer, reportedErrors } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;
@@ -23,8 +23,8 @@ export const producerStopped: Rule = {
     action: "Read the application's log. After one fatal error, some clients fail every send until they are restarted.",
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
-  *find(cluster) {
-    for (const group of grouped(silencesAfterErrors(cluster), ({ failure, topic }) => [
+  *find(model) {
+    for (const group of grouped(silencesAfterErrors(model), ({ failure, topic }) => [
       topic.clusterId,
       failure.origin.client.id,
       failure.code,
@@ -45,7 +45,7 @@ export const producerStopped: Rule = {
         ],
         about: { topics, errors: [failure.code] },
         first: failure.last,
-        last: cluster.capture.end,
+        last: model.capture.end,
         resource: topic,
         harm: { kind: 'blocked', clients: clients.length, millis, effect },
         subjects: clients,
@@ -54,14 +54,14 @@ export const producerStopped: Rule = {
   },
 };
 
-function* silencesAfterErrors(cluster: Cluster) {
+function* silencesAfterErrors(model: Model) {
   // After a retriable error the producer may continue at a broker that isn't captured, so only other errors count.
-  const failures = reportedErrors(cluster)
+  const failures = reportedErrors(model)
     .map(({ failure }) => failure)
-    .filter((failure) => isFatalToProducer(cluster, failure));
+    .filter((failure) => isFatalToProducer(model, failure));
   if (failures.length === 0) return;
   const hosts = new Set(failures.map(({ origin }) => origin.client.host));
-  const flows = flowsOf(cluster).filter(({ role, origin }) => role === 'producer' && hosts.has(origin.client.host));
+  const flows = flowsOf(model).filter(({ role, origin }) => role === 'producer' && hosts.has(origin.client.host));
   const byRequest = indexed(flows, ({ origin }) => origin);
   // A restarted producer may have another client id.
   const newest = new Map<string, Flow>();
@@ -71,9 +71,9 @@ function* silencesAfterErrors(cluster: Cluster) {
     if (topic === null) continue;
     const flow = byRequest.get(latest)?.find((each) => each.topic === topic);
     if (flow === undefined || isAfter((newest.get(`${latest.client.host} ${topic.serial}`) ?? flow).first, last)) continue;
-    const [millis, pause] = [elapsed(last, cluster.capture.end), longestPause(flow)];
+    const [millis, pause] = [elapsed(last, model.capture.end), longestPause(flow)];
     const isSilent = pause !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pause);
-    if (isSilent && wouldShow(cluster, { server: latest.server }, last, null)) yield { failure, topic, millis, pause };
+    if (isSilent && wouldShow(model, { server: latest.server }, last, null)) yield { failure, topic, millis, pause };
   }
 }
 

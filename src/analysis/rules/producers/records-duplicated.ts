@@ -18,12 +18,8 @@ export const recordsDuplicated: Rule = {
       'max.in.flight.requests.per.connection above 5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
-  *find(cluster) {
-    for (const group of grouped(duplicatesOf(cluster), ({ retry, isProven }) => [
-      retry.topic.clusterId,
-      retry.origin.client.id,
-      isProven,
-    ])) {
+  *find(model) {
+    for (const group of grouped(duplicatesOf(model), ({ retry, isProven }) => [retry.topic.clusterId, retry.origin.client.id, isProven])) {
       const [{ original, retry, isProven }] = group;
       const { origin, errorCode } = original;
       const topics = unique(group, (each) => each.retry.topic);

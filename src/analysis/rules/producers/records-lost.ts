@@ -6,7 +6,7 @@ import { type Loss, lossesOf, wasOutsideIsr } from '../../entities/losses.ts';
 import { operationsOnTopic } from '../../entities/operations.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { byPartition, factsOf, lossEvents, lossFinding, recordsAtOffsets } from './shared/loss-events.ts';
 
 const ACTION_WITH_ACKS_ALL =
@@ -30,13 +30,13 @@ export const recordsLost: Rule = {
       'Send the lost records again. Set acks=all in the producer, and min.insync.replicas=2 on a topic with three replicas. ' +
       'Writes then fail while the ISR is smaller than that.',
   },
-  find: (cluster) => lossEvents(lossesOf(cluster)).map((losses) => describe(cluster, losses)),
+  find: (model) => lossEvents(lossesOf(model)).map((losses) => describe(model, losses)),
 };
 
-function describe(cluster: Cluster, losses: NonEmpty<Loss>): Finding {
+function describe(model: Model, losses: NonEmpty<Loss>): Finding {
   const [{ acks, partition, missingAt, proof }] = losses;
   const { subject, count, setting, acknowledged, continued, successors } = factsOf(losses);
-  const election = successors.length > 0 && forcedElection(cluster, losses);
+  const election = successors.length > 0 && forcedElection(model, losses);
   const mayBeUnclean = acks !== 1 && successors.length > 0 && !election;
   return lossFinding(losses, {
     title: message`${subject} lost at least ${say.counted(count, 'acknowledged record')} written with ${setting}`,
@@ -46,7 +46,7 @@ function describe(cluster: Cluster, losses: NonEmpty<Loss>): Finding {
       election && message`${say.actor(election.origin)} forced an unclean leader election for ${say.topic(election.topic)}`,
       continued,
       mayBeUnclean &&
-        wasOutsideIsr(cluster, partition, missingAt, proof) &&
+        wasOutsideIsr(model, partition, missingAt, proof) &&
         message`${say.broker(missingAt)} was not in the last ISR that the capture shows before that`,
       acks === 1 && !election && message`with acks=1, a leader acknowledges records before its followers have them`,
     ],
@@ -58,9 +58,9 @@ function describe(cluster: Cluster, losses: NonEmpty<Loss>): Finding {
 }
 
 /** An ElectLeaders request between the former leader's last write and the first sign of the loss. The clocks of two captures may differ. */
-function forcedElection(cluster: Cluster, losses: readonly Loss[]) {
+function forcedElection(model: Model, losses: readonly Loss[]) {
   for (const { partition, leadership, proof } of losses) {
-    const election = operationsOnTopic(cluster, partition.topic, 'unclean-election').find(
+    const election = operationsOnTopic(model, partition.topic, 'unclean-election').find(
       ({ origin }) => elapsed(leadership.last.first, origin.last) > 0 && elapsed(proof.last, origin.first) < PROPAGATION_MILLIS,
     );
     if (election !== undefined) return { origin: election.origin, topic: partition.topic };

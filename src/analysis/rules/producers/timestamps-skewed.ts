@@ -26,8 +26,8 @@ export const timestampsSkewed: Rule = {
     routineWhen: "Old events are replayed or mirrored, the topic uses LogAppendTime, or the capturing host's clock is wrong.",
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
-  *find(cluster) {
-    for (const group of grouped(skewedRecordsOf(cluster), (each) => [
+  *find(model) {
+    for (const group of grouped(skewedRecordsOf(model), (each) => [
       each.topic.clusterId,
       each.origin.client.id,
       unitOf(each),

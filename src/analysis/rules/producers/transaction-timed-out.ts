@@ -5,7 +5,7 @@ import { topicsWrittenBy } from '../../entities/producers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 export const transactionTimedOut: Rule = {
   code: 'transaction-timed-out',
@@ -19,15 +19,15 @@ export const transactionTimedOut: Rule = {
       'Check that the application sends the aborted records again. Then commit sooner, or raise transaction.timeout.ms in the producer. ' +
       "A value above the broker's transaction.max.timeout.ms is refused.",
   },
-  find: (cluster) => timeoutsOf(cluster).map((timeouts) => describe(cluster, timeouts)),
+  find: (model) => timeoutsOf(model).map((timeouts) => describe(model, timeouts)),
 };
 
 /** The durations in the text are those of one transaction: the first that caused an error, or else the first of all. */
-function describe(cluster: Cluster, timeouts: Timeouts): Finding {
+function describe(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
   const { producer, origin, latest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
   const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
-  const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(cluster, each)))];
+  const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(model, each)))];
   const records = sumOf(writes, (each) => each.records);
   const count = transactions.length;
   const until = refusals?.first.first ?? ended;

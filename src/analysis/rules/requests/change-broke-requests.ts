@@ -26,8 +26,8 @@ import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/reques
 import { type CausingChange, causingChanges, doubtAbout, fixOf } from '../../inference/requests/blame.ts';
 import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import { PAUSE_MILLIS } from '../../model/errors.ts';
+import type { Model } from '../../model/model.ts';
 import { type ErrorSummary, effectSentence, harmOf, refusedRecordsSentence, summarize } from './shared/error-findings.ts';
 
 export const changeBrokeRequests: Rule = {
@@ -39,20 +39,20 @@ export const changeBrokeRequests: Rule = {
     action: 'Ask why the change was made. It may have revoked a leaked password, or protect data. Then undo it, or adapt the clients.',
   },
   causedBy: ['topic-replaced'],
-  *find(cluster) {
-    for (const [causingChange, errors] of indexed(reportedErrors(cluster), ({ failure }) => causingChanges(cluster).get(failure)))
-      if (causingChange !== undefined) yield describe(cluster, causingChange, summarize(errors));
+  *find(model) {
+    for (const [causingChange, errors] of indexed(reportedErrors(model), ({ failure }) => causingChanges(model).get(failure)))
+      if (causingChange !== undefined) yield describe(model, causingChange, summarize(errors));
   },
 };
 
-function describe(cluster: Cluster, causingChange: CausingChange, summary: ErrorSummary): Finding {
+function describe(model: Model, causingChange: CausingChange, summary: ErrorSummary): Finding {
   const { change, origin, at } = causingChange;
   const { failures } = summary;
   const { clause, text, probableCause, about, ...fields } =
-    'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change, summary.failure);
+    'resource' in change ? ofConfigChange(model, change) : ofOperation(model, change, summary.failure);
   const fix = endingChange(causingChange, summary);
-  const outcome = outcomeOf(cluster, causingChange, summary, fix);
-  const doubts = failures.map((failure) => doubtAbout(cluster, causingChange, failure));
+  const outcome = outcomeOf(model, causingChange, summary, fix);
+  const doubts = failures.map((failure) => doubtAbout(model, causingChange, failure));
   const doubt = doubts.includes(null) ? null : doubts[0];
   const isDeletion = 'kind' in change && change.kind === 'topic-deleted';
   return {
@@ -61,7 +61,7 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
       ...text,
       message`then ${effectSentence(summary)}`,
       refusedRecordsSentence(summary),
-      fix ? fixSentence(fix, causingChange) : successSentence(cluster, summary.failures),
+      fix ? fixSentence(fix, causingChange) : successSentence(model, summary.failures),
       ...outcome.text,
     ],
     probableCause: doubt ? message`the change caused this, although ${doubt}` : probableCause,
@@ -96,13 +96,13 @@ function fixSentence(fix: CausingChange, cause: CausingChange): Message {
 }
 
 /** What became of the change, and the clients that this text names. */
-function outcomeOf(cluster: Cluster, causingChange: CausingChange, { failures }: ErrorSummary, fix: CausingChange | undefined) {
+function outcomeOf(model: Model, causingChange: CausingChange, { failures }: ErrorSummary, fix: CausingChange | undefined) {
   const { change, next } = causingChange;
   // The old value may be unknown, so a last change after which the failures stopped counts as an undo.
   const isFixed = next?.next === undefined && fixOf(causingChange, failures) !== undefined;
-  if (!('resource' in change)) return { text: [accessOutcomeSentence(cluster, [change])], clients: [], isUndone: isFixed };
-  const isUndone = areRestored(cluster, [change]) || isFixed;
-  return { text: (fix ? endSentences : outcomeSentences)(cluster, [change]), clients: laterAuthors([change]), isUndone };
+  if (!('resource' in change)) return { text: [accessOutcomeSentence(model, [change])], clients: [], isUndone: isFixed };
+  const isUndone = areRestored(model, [change]) || isFixed;
+  return { text: (fix ? endSentences : outcomeSentences)(model, [change]), clients: laterAuthors([change]), isUndone };
 }
 
 /** The part of the finding that depends on the kind of change. `clause` ends the title, and `text` begins the text. */
@@ -110,9 +110,9 @@ type DescribedChange = Pick<Finding, 'text' | 'probableCause' | 'about' | 'evide
   readonly clause: Message;
 };
 
-function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange {
+function ofConfigChange(model: Model, change: ConfigChange): DescribedChange {
   const resource = namedResource(change.resource);
-  const { brief, about } = resourcesOf([resourceAt(cluster, resource, change.server)]);
+  const { brief, about } = resourcesOf([resourceAt(model, resource, change.server)]);
   return {
     clause: message`${say.configKey(change.key)} of ${brief} was ${verbOf([change])}`,
     text: [changeMessage(change)],
@@ -122,11 +122,11 @@ function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange
   };
 }
 
-function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): DescribedChange {
+function ofOperation(model: Model, operation: Operation, failure: Failure): DescribedChange {
   const isQuota = operation.kind === 'quota';
-  const exposed = isQuota && operation.value === null ? loweredQuota(cluster, operation, failure) : null;
+  const exposed = isQuota && operation.value === null ? loweredQuota(model, operation, failure) : null;
   const about = aboutOperations([operation]);
-  const lockout = lockoutOf(cluster, operation, failure);
+  const lockout = lockoutOf(model, operation, failure);
   return {
     clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
     text: [
@@ -146,11 +146,11 @@ function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): 
 }
 
 /** Explains why an ACL that doesn't name a client locked it out: it was the resource's first ACL. Null for other changes. */
-function lockoutOf(cluster: Cluster, operation: Operation, failure: Failure) {
-  const access = refusedAccess(cluster, failure);
-  if (access === null || !('acl' in operation) || aclEffect(cluster, operation, failure) !== 'first-acl') return null;
+function lockoutOf(model: Model, operation: Operation, failure: Failure) {
+  const access = refusedAccess(model, failure);
+  if (access === null || !('acl' in operation) || aclEffect(model, operation, failure) !== 'first-acl') return null;
   const wasFirst = message`the new ACL was the first on ${aclResourceMessage(access)}`;
-  const isProven = showsAllAclsOn(cluster, operation.origin.server, access);
+  const isProven = showsAllAclsOn(model, operation.origin.server, access);
   const sentences = [
     isProven ? wasFirst : message`the capture shows only some of the ACLs`,
     message`with allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out`,

@@ -16,7 +16,7 @@ import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { type PartitionIncrease, unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { replacements } from '../../inference/requests/replacements.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { changedConfigs, replacementFinding } from './shared/replacement-finding.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
@@ -31,18 +31,18 @@ export const clusterChanged: Rule = {
     routineWhen: 'The change was planned.',
     action: 'Nothing needs to be done if you expected the change.',
   },
-  *find(cluster) {
+  *find(model) {
     // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
-    for (const replacement of replacements(cluster))
-      if (replacement.wasTemporary && changedConfigs(cluster, replacement).length > 0) yield replacementFinding(cluster, replacement);
-    const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
-    yield* operationFindings(cluster, adminOperations(cluster).filter(isShown));
-    for (const alike of alikeIncreases(unrequestedIncreases(cluster))) yield increaseFinding(cluster, alike);
+    for (const replacement of replacements(model))
+      if (replacement.wasTemporary && changedConfigs(model, replacement).length > 0) yield replacementFinding(model, replacement);
+    const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(model).has(each);
+    yield* operationFindings(model, adminOperations(model).filter(isShown));
+    for (const alike of alikeIncreases(unrequestedIncreases(model))) yield increaseFinding(model, alike);
   },
 };
 
 /** The clients that got the responses had no part in the change, so the finding names none. */
-function increaseFinding(cluster: Cluster, alike: NonEmpty<PartitionIncrease>): Finding {
+function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Finding {
   const [{ topic, from, to }] = alike;
   const topics = alike.map((each) => each.topic);
   const { first, last } = spanOf(alike.flatMap((each) => [each.from.origin.last, each.to.origin.last]));
@@ -51,7 +51,7 @@ function increaseFinding(cluster: Cluster, alike: NonEmpty<PartitionIncrease>): 
     text: [
       message`brokers listed ${say.counted(from.count, 'partition')} for ${say.topics(topics)}, and later ${say.number(to.count)}`,
       ...increaseSourceSentences(alike),
-      newPartitionsSentence(topics.flatMap((each) => writtenPartitions(cluster, each, from.count, to.count))),
+      newPartitionsSentence(topics.flatMap((each) => writtenPartitions(model, each, from.count, to.count))),
     ],
     about: { topics },
     ...aboutResource(topic),

@@ -3,7 +3,7 @@ import { message, plain, typed } from '../../../contract/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { type ErrorSummary, errorFinding, frequencyMessage, reasonSentences, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
@@ -16,20 +16,20 @@ export const loginRefused: Rule = {
     action: "Check the client's credentials, and that its sasl.mechanism is enabled on that listener.",
   },
   causedBy: ['change-broke-requests'],
-  *find(cluster) {
-    for (const errors of errorGroups(cluster, 'login', ({ code, details }) => [code, details.login]))
-      yield describe(cluster, summarize(errors));
+  *find(model) {
+    for (const errors of errorGroups(model, 'login', ({ code, details }) => [code, details.login]))
+      yield describe(model, summarize(errors));
   },
 };
 
-function describe(cluster: Cluster, summary: ErrorSummary): Finding {
+function describe(model: Model, summary: ErrorSummary): Finding {
   const { failures, failure, clients, codes, count } = summary;
   const servers = unique(failures, ({ origin }) => origin.server);
   const brokers = unique(failures, ({ broker }) => broker);
   const logins = failures.flatMap(({ details }) => details.login ?? []);
   const users = unique(logins, ({ user }) => user).flatMap((user) => (user === null ? [] : [typed('user', user)]));
   const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [plain(mechanism)] : []));
-  const refuser = servers.length === 1 ? say.listener(cluster, failure.origin.server) : say.brokers(brokers);
+  const refuser = servers.length === 1 ? say.listener(model, failure.origin.server) : say.brokers(brokers);
   const credentials = say.joined(
     ' ',
     users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.listed(users)}`,
@@ -43,7 +43,7 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
       ...reasonSentences(failure),
       failures.every(({ details }) => details.hasOtherNonce) &&
         message`the client's final SCRAM message does not repeat the broker's nonce exactly, as RFC 5802 requires`,
-      ...peerSentences(cluster, summary),
+      ...peerSentences(model, summary),
     ],
     about: { brokers, servers },
   });

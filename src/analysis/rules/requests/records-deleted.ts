@@ -8,7 +8,7 @@ import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from '../../inference/requests/operations.ts';
 import { replacements } from '../../inference/requests/replacements.ts';
-import { type Cluster, derived } from '../../model/cluster.ts';
+import { derived, type Model } from '../../model/model.ts';
 
 /** A test creates, uses and deletes its topic within this time. */
 const TEMPORARY_TOPIC_MILLIS = 60_000;
@@ -21,38 +21,38 @@ export const recordsDeleted: Rule = {
     routineWhen: 'The records were no longer needed.',
     action: 'Ask whoever did it. Kafka cannot restore the records.',
   },
-  *find(cluster) {
-    const losses = adminOperations(cluster).filter((each) => losesRecords(cluster, each));
-    const byDoubt = indexed(losses, (each) => mayBeTemporaryTopic(cluster, each));
-    for (const finding of operationFindings(cluster, byDoubt.get(false) ?? []))
+  *find(model) {
+    const losses = adminOperations(model).filter((each) => losesRecords(model, each));
+    const byDoubt = indexed(losses, (each) => mayBeTemporaryTopic(model, each));
+    for (const finding of operationFindings(model, byDoubt.get(false) ?? []))
       yield { ...finding, harm: { kind: 'records-lost', count: finding.count } };
-    for (const finding of operationFindings(cluster, byDoubt.get(true) ?? [])) {
+    for (const finding of operationFindings(model, byDoubt.get(true) ?? [])) {
       const topics = finding.count === 1 ? 'the topic' : 'the topics';
       yield { ...finding, doubt: message`the capture begins too late to tell whether the client had just created ${topics} itself` };
     }
   },
 };
 
-const replacingDeletions = derived((cluster) => new Set(replacements(cluster).map(({ deletion }) => deletion)));
+const replacingDeletions = derived((model) => new Set(replacements(model).map(({ deletion }) => deletion)));
 
 /**
  * Whether this rule reports an operation. Other rules report a topic deletion that made requests fail, or after which the topic was created
  * again.
  */
-function losesRecords(cluster: Cluster, operation: Operation): boolean {
+function losesRecords(model: Model, operation: Operation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
-  const isReplaced = adjacentOperations(cluster).get(operation)?.next !== undefined || replacingDeletions(cluster).has(operation);
-  const isReportedElsewhere = blamedChanges(cluster).has(operation) || isReplaced;
-  return !isReportedElsewhere && !isTemporaryTopic(cluster, operation);
+  const isReplaced = adjacentOperations(model).get(operation)?.next !== undefined || replacingDeletions(model).has(operation);
+  const isReportedElsewhere = blamedChanges(model).has(operation) || isReplaced;
+  return !isReportedElsewhere && !isTemporaryTopic(model, operation);
 }
 
 /**
  * Whether the client may have created the deleted topic just before the capture: it was already connected, deleted the topic early in the
  * capture, and no other client was seen using it.
  */
-function mayBeTemporaryTopic(cluster: Cluster, operation: Operation): boolean {
+function mayBeTemporaryTopic(model: Model, operation: Operation): boolean {
   const { origin } = operation;
-  if (operation.kind !== 'topic-deleted' || adjacentOperations(cluster).get(operation)?.previous !== undefined) return false;
-  const isEarly = elapsed(cluster.capture.start, origin.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(cluster, origin)?.attempts === 0;
+  if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
+  const isEarly = elapsed(model.capture.start, origin.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(model, origin)?.attempts === 0;
   return isEarly && earlierUsers(operation).every((client) => client === origin.client);
 }

@@ -14,7 +14,7 @@ import { successSentence } from '../../findings/wording/recoveries.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { oversizedProduces } from '../../inference/connections/oversized-produces.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { type ErrorSummary, errorFinding, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
@@ -42,23 +42,23 @@ export const recordsRefused: Rule = {
     'address-shared',
     'log-dir-offline',
   ],
-  *find(cluster) {
-    for (const errors of errorGroups(cluster, 'records', ({ code, isResent }) => [code, isResent]))
-      yield describeErrors(cluster, summarize(errors));
-    for (const closes of grouped(closesAfterProduce(cluster), ({ topics }) => topics)) yield describeCloses(cluster, closes);
+  *find(model) {
+    for (const errors of errorGroups(model, 'records', ({ code, isResent }) => [code, isResent]))
+      yield describeErrors(model, summarize(errors));
+    for (const closes of grouped(closesAfterProduce(model), ({ topics }) => topics)) yield describeCloses(model, closes);
   },
 };
 
-function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
+function describeErrors(model: Model, summary: ErrorSummary): Finding {
   const { failures, failure, last } = summary;
   return errorFinding(summary, {
     title: titleOf(summary),
     ...refusalFields(
       summary,
-      hintOf(cluster, failure, last),
+      hintOf(model, failure, last),
       batchSizeSentence(failures),
-      successSentence(cluster, summary.failures),
-      ...peerSentences(cluster, summary),
+      successSentence(model, summary.failures),
+      ...peerSentences(model, summary),
     ),
   });
 }
@@ -71,27 +71,27 @@ function titleOf({ failure, clients, resources, count, responses, isResent }: Er
 }
 
 /** The Produce requests with acks=0, right after which the broker closed the connection. */
-function closesAfterProduce(cluster: Cluster) {
-  return unacknowledgedWrites(cluster).filter(({ origin }) => {
-    const connection = connectionOf(cluster, origin);
+function closesAfterProduce(model: Model) {
+  return unacknowledgedWrites(model).filter(({ origin }) => {
+    const connection = connectionOf(model, origin);
     return (
       connection?.endedBy === 'server' &&
       elapsed(origin.first, connection.ended) < CLOSE_MILLIS &&
-      !outageConnections(cluster).has(connection)
+      !outageConnections(model).has(connection)
     );
   });
 }
 
-function describeCloses(cluster: Cluster, closes: NonEmpty<ReturnType<typeof unacknowledgedWrites>[number]>): Finding {
+function describeCloses(model: Model, closes: NonEmpty<ReturnType<typeof unacknowledgedWrites>[number]>): Finding {
   const [{ origin, topics }] = closes;
   const origins = closes.map((each) => each.origin);
   const clients = unique(origins, ({ client }) => client);
   const servers = unique(origins, ({ server }) => server);
-  const { brokers } = atServers(cluster, servers);
+  const { brokers } = atServers(model, servers);
   const connections = say.counted(origins.length, 'connection');
-  const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
-  const large = oversizedProduces(cluster, origins);
-  const limits = topics.map(({ name }) => cluster.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', origin.first, origin.server));
+  const closer = servers.length === 1 ? say.listener(model, origin.server) : say.brokers(brokers);
+  const large = oversizedProduces(model, origins);
+  const limits = topics.map(({ name }) => model.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', origin.first, origin.server));
   const mayExceedLimit = (bytes: number) => limits.some((limit) => limit === null || bytes > Number(limit.value));
   return findingFrom(origins, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,

@@ -8,7 +8,7 @@ import { successSentence } from '../../findings/wording/recoveries.ts';
 import { formerMemberErrors } from '../../inference/groups/removals.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { type ErrorSummary, errorFinding, refusalFields, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
@@ -45,16 +45,15 @@ export const requestRefused: Rule = {
     'log-dir-offline',
     'leader-changed',
   ],
-  *find(cluster) {
-    for (const errors of errorGroups(cluster, 'request', (failure) => identityOf(cluster, failure)))
-      yield describe(cluster, summarize(errors));
+  *find(model) {
+    for (const errors of errorGroups(model, 'request', (failure) => identityOf(model, failure))) yield describe(model, summarize(errors));
   },
 };
 
 /** The key by which errors are grouped into findings. */
-function identityOf(cluster: Cluster, failure: Failure): unknown {
+function identityOf(model: Model, failure: Failure): unknown {
   const { origin, code, details } = failure;
-  const hint = hintOf(cluster, failure, failure.last);
+  const hint = hintOf(model, failure, failure.last);
   if (reportedByClient.has(origin.apiKey)) return [origin.apiKey, code, details.message ?? hint, origin.client.id];
   // Each group loses its members for a reason of its own.
   if (formerMemberErrors.has(code)) return [origin.apiKey, code, details.message ?? hint, failure.group];
@@ -62,17 +61,17 @@ function identityOf(cluster: Cluster, failure: Failure): unknown {
   return unknownTopicErrors.has(code) ? [hint] : [origin.apiKey, code, details.message ?? hint];
 }
 
-function describe(cluster: Cluster, summary: ErrorSummary): Finding {
+function describe(model: Model, summary: ErrorSummary): Finding {
   const { failure, clients, apis, codes, resources, responses } = summary;
   const { origin, code, resource, details } = failure;
   // A broker's error message about configs is specific enough to need no hint, but it doesn't point out a space in a topic's name.
   const isExplained = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS && resource?.name === resource?.name.trim();
-  const hint = isExplained ? null : hintOf(cluster, failure, failure.last);
+  const hint = isExplained ? null : hintOf(model, failure, failure.last);
   const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   return errorFinding(summary, {
     title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(responses)}`,
-    ...refusalFields(summary, hint, successSentence(cluster, summary.failures), ...peerSentences(cluster, summary)),
+    ...refusalFields(summary, hint, successSentence(model, summary.failures), ...peerSentences(model, summary)),
     about: { configKeys: hint?.configKeys ?? [] },
     ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
     ...(resource && { resource: failure.topic ?? resource }),

@@ -15,7 +15,7 @@ import {
 import { successSentence } from '../../findings/wording/recoveries.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 import { errorFinding, frequencyMessage, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
@@ -43,33 +43,33 @@ export const rightMissing: Rule = {
       'On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead.',
   },
   causedBy: ['change-broke-requests'],
-  *find(cluster) {
-    for (const errors of errorsByCause(cluster, 'acl')) for (const group of bySameAcls(cluster, errors)) yield describe(cluster, group);
+  *find(model) {
+    for (const errors of errorsByCause(model, 'acl')) for (const group of bySameAcls(model, errors)) yield describe(model, group);
   },
 };
 
 /** Joins the errors of clients that lack the same ACLs. */
-function bySameAcls(cluster: Cluster, errors: readonly ReportableError[]): NonEmpty<ReportableError>[] {
+function bySameAcls(model: Model, errors: readonly ReportableError[]): NonEmpty<ReportableError>[] {
   const byClient = grouped(errors, ({ failure: { origin } }) => [origin.client.serial, origin.principal]);
   const joinedBy = (identity: (acl: MissingAcl | null) => unknown) =>
-    grouped(byClient, (own) => unique(own, ({ failure }) => JSON.stringify(identity(missingAcl(cluster, failure)))).sort());
+    grouped(byClient, (own) => unique(own, ({ failure }) => JSON.stringify(identity(missingAcl(model, failure)))).sort());
   const byAcl = joinedBy((acl) => acl);
   const groups = byAcl.length <= MAX_FINDINGS ? byAcl : joinedBy((acl) => [acl?.operation, acl?.typeName]);
   return groups.map((clients) => clients.flat() as NonEmpty<ReportableError>);
 }
 
-function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding {
+function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
   const { failures, failure, clients, apis, codes } = summary;
-  const needed = failures.flatMap((each) => missingAcl(cluster, each) ?? []);
+  const needed = failures.flatMap((each) => missingAcl(model, each) ?? []);
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
   const principals = unique(failures, ({ origin }) => origin.principal).filter((name) => name !== null);
-  const refusals = failures.map((each) => refusalOf(cluster, each));
+  const refusals = failures.map((each) => refusalOf(model, each));
   // "Lacks an ACL" would be wrong for a client that a DENY blocks or may block, or for which an ALLOW exists.
   const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
   // A change that caused the errors has a finding of its own, which names the ACL.
-  const { sentences = [], probableCause, acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(cluster, refusal) : {};
+  const { sentences = [], probableCause, acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(model, refusal) : {};
   const isPlural = principals.length > 0 ? principals.length > 1 : clients.length > 1;
   const who =
     principals.length > 0
@@ -86,8 +86,8 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
       ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
       !hasAcl && further,
       mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
-      successSentence(cluster, summary.failures),
-      ...peerSentences(cluster, summary),
+      successSentence(model, summary.failures),
+      ...peerSentences(model, summary),
     ],
     probableCause,
     about: { resources },

@@ -29,8 +29,8 @@ export const throttled: Rule = {
       'Run it a third time with both options, for the quotas of a user with a client id.',
   },
   causedBy: ['change-broke-requests'],
-  *find(cluster) {
-    for (const errors of errorGroups(cluster, 'throttle', senderOf)) {
+  *find(model) {
+    for (const errors of errorGroups(model, 'throttle', senderOf)) {
       const summary = summarize(errors);
       const { failures, failure, clients, apis, longestThrottleMillis } = summary;
       const isOneSender = grouped(failures, senderOf).length === 1;
@@ -39,7 +39,7 @@ export const throttled: Rule = {
         sentences = [],
         probableCause,
         quotas = [],
-      } = isOneSender && errors[0].cause === undefined ? explainThrottle(cluster, failure) : {};
+      } = isOneSender && errors[0].cause === undefined ? explainThrottle(model, failure) : {};
       yield errorFinding(summary, {
         about: { clientIds: namesInQuotas(quotas, 'client-id') },
         title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,

@@ -9,7 +9,7 @@ import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { replacementAt } from '../../inference/requests/replacements.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Model } from '../../model/model.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;
@@ -28,38 +28,38 @@ export const topicByAsking: Rule = {
     action: "Check the topic's name for a typo. The topic has the brokers' default number of partitions and default configs.",
   },
   causedBy: ['topic-replaced'],
-  find: (cluster) =>
-    grouped(detect(cluster), ({ origin, topic, replacement }) => [origin.client.serial, topic.clusterId, replacement && topic]).map(
-      (created) => describe(cluster, created),
+  find: (model) =>
+    grouped(detect(model), ({ origin, topic, replacement }) => [origin.client.serial, topic.clusterId, replacement && topic]).map(
+      (created) => describe(model, created),
     ),
 };
 
 /** For each auto-created topic, the first Metadata request that found it missing. */
-function detect(cluster: Cluster) {
-  const requests = failuresOf(cluster).flatMap(({ origin, code, details, first, recovered, topic }) => {
-    if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null || creations(cluster).has(topic)) return [];
+function detect(model: Model) {
+  const requests = failuresOf(model).flatMap(({ origin, code, details, first, recovered, topic }) => {
+    if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null || creations(model).has(topic)) return [];
     const millis = elapsed(first, recovered ?? topic.stateOf(0)?.since ?? null);
     if (!(millis >= 0 && millis < CREATION_MILLIS)) return [];
-    const replacement = replacementAt(cluster, topic, first);
+    const replacement = replacementAt(model, topic, first);
     // Somebody outside the capture who deleted the topic may as well have created it again.
-    return replacement && !replacement.deletion && autoCreates(cluster, origin) !== 'true' ? [] : { topic, origin, replacement };
+    return replacement && !replacement.deletion && autoCreates(model, origin) !== 'true' ? [] : { topic, origin, replacement };
   });
   return Array.from(indexed(requests, ({ topic }) => topic).values(), ([first]) => first);
 }
 
 /** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */
-function autoCreates({ configs }: Cluster, { server, first }: Origin): string | null | undefined {
+function autoCreates({ configs }: Model, { server, first }: Origin): string | null | undefined {
   const broker = configs.ofBrokerAt(server);
   return broker && configs.valueAt(broker, AUTO_CREATE, first, server)?.value;
 }
 
-function describe(cluster: Cluster, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
+function describe(model: Model, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
   const [{ topic, origin, replacement }] = created;
   const topics = created.map((each) => each.topic);
   const origins = created.map((each) => each.origin);
   const isOne = topics.length === 1;
   const missing = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
-  const isDisabled = autoCreates(cluster, origin) === 'false';
+  const isDisabled = autoCreates(model, origin) === 'false';
   return findingFrom(origins, {
     title: message`Metadata was requested for ${missing}, which then appeared`,
     text: [

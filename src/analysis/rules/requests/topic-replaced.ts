@@ -10,11 +10,11 @@ export const topicReplaced: Rule = {
     routineWhen: 'The topic is used only for tests.',
     action: "Ask whoever did it. The consumers' committed offsets are gone too, and the new topic may have different configs.",
   },
-  *find(cluster) {
-    for (const replacement of replacements(cluster).filter(({ wasTemporary }) => !wasTemporary)) {
+  *find(model) {
+    for (const replacement of replacements(model).filter(({ wasTemporary }) => !wasTemporary)) {
       // A client that lists all topics also sees those that tests elsewhere create and delete.
-      const isOfConcern = replacement.deletion || replacement.topic.flows.length > 0 || failuresDuring(cluster, replacement).length > 0;
-      yield { ...replacementFinding(cluster, replacement), harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null };
+      const isOfConcern = replacement.deletion || replacement.topic.flows.length > 0 || failuresDuring(model, replacement).length > 0;
+      yield { ...replacementFinding(model, replacement), harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null };
     }
   },
 };

@@ -20,7 +20,7 @@ async function findingsOf(rows: Rows, options?: ScriptOptions): Promise<FindingR
 
 /** The causes that the signs leave open. A finding names only the most specific one. */
 async function causesOf(rows: Rows, options?: ScriptOptions): Promise<string> {
-  const faults = pathFaults((await modelOf(capture(rows, options))).cluster);
+  const faults = pathFaults((await modelOf(capture(rows, options))).model);
   return CAUSES.filter((cause) => faults.some(({ causes }) => causes.includes(cause))).join(' ');
 }
 

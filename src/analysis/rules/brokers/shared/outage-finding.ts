@@ -9,28 +9,28 @@ import * as say from '../../../findings/say.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import { derived, type Model } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
 import { describeWaits } from './wait-finding.ts';
 
-const consumedTopics = derived((cluster) => unique(committedOffsetsOf(cluster), ({ topic }) => topic));
+const consumedTopics = derived((model) => unique(committedOffsetsOf(model), ({ topic }) => topic));
 
 /** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
-export function describeOutage(cluster: Cluster, outage: Outage) {
+export function describeOutage(model: Model, outage: Outage) {
   const { first, back } = outage;
-  const broker = brokerOf(cluster, outage);
+  const broker = brokerOf(model, outage);
   const server = outage.servers[0] ?? broker.servers[0];
-  const waits = waitsByCause(cluster).get(outage) ?? [];
+  const waits = waitsByCause(model).get(outage) ?? [];
   const ofRecords = waits.filter(({ origin }) => origin.apiKey === PRODUCE);
   const [wait, ...others] = (ofRecords.length > 0 ? ofRecords : waits).filter(({ millis }) => millis >= SILENCE_MILLIS);
-  const delay = wait && describeWaits(cluster, [wait, ...others]).fields.harm;
+  const delay = wait && describeWaits(model, [wait, ...others]).fields.harm;
   const cutOff = outage.stops.flatMap((stop) => stop.cutOff);
   const waitingClients = unique(waits, ({ origin }) => origin.client);
   const topics =
     outage.kind === 'shutdown'
       ? []
-      : consumedTopics(cluster).filter((topic) => topic.clusterId === broker.clusterId && mayHost(outage, topic));
-  const successor = successorOf(cluster, outage);
+      : consumedTopics(model).filter((topic) => topic.clusterId === broker.clusterId && mayHost(outage, topic));
+  const successor = successorOf(model, outage);
   return {
     broker: say.broker(broker),
     /** `the broker` or `the controller`. */
@@ -41,7 +41,7 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
     /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
     clientCount: countClients([...waits.map(({ origin }) => origin), ...cutOff]),
-    millis: elapsed(first, back ?? capturedUntil(cluster, outage.seenAt)),
+    millis: elapsed(first, back ?? capturedUntil(model, outage.seenAt)),
     delay,
     fields: {
       first,

@@ -7,7 +7,7 @@ import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { waitsByCause } from '../../../inference/brokers/outages.ts';
 import { type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 
 /** A title names at most this many brokers. If there are more, it gives their number. */
@@ -16,7 +16,7 @@ const TITLE_BROKERS = 2;
 const CLIENTS_WITH_HOSTS = 2;
 
 /** Returns the phrases for a group of waits, and the fields of their finding. */
-export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
+export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const origins = group.map(({ origin }) => origin);
   const servers = unique(origins, ({ server }) => server);
   const brokers = unique(group, ({ broker }) => broker);
@@ -34,7 +34,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
     were: plain(isOne ? 'was' : 'were'),
     clients: senders,
     /** The brokers with their addresses. */
-    listeners: say.listed(servers.map((server) => say.listener(cluster, server))),
+    listeners: say.listed(servers.map((server) => say.listener(model, server))),
     /** `10 s`; `up to 10 s` for several waits. */
     duration: message`${isOne ? '' : 'up to '}${say.duration(millis)}`,
     titleBrokers: brokers.length > TITLE_BROKERS ? say.counted(brokers.length, 'broker') : say.brokers(brokers),
@@ -57,11 +57,11 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
 }
 
 /** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by outage, network fault or server. */
-export function* unansweredWaits(cluster: Cluster, test: (wait: Wait) => boolean) {
-  for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
+export function* unansweredWaits(model: Model, test: (wait: Wait) => boolean) {
+  for (const [cause, all] of [...waitsByCause(model), ...waitsByFault(model)]) {
     const group = all.filter((each) => each.millis >= TIMEOUT_MILLIS && test(each));
     if (!isNonEmpty(group)) continue;
-    const { words, fields } = describeWaits(cluster, group);
+    const { words, fields } = describeWaits(model, group);
     // A server is not an event, so only a fault that it had during the waits explains them.
     const end = instantAt(maxOf(group, ({ origin, millis }) => secondsOf(origin.first) + millis / 1000));
     const link = cause instanceof Server ? { subjects: [cause], beganBy: end } : { explainedBy: [cause] };

@@ -8,7 +8,7 @@ import type { Evidence } from '../../../findings/evidence.ts';
 import { aboutResource, type Finding, sentBy } from '../../../findings/rule.ts';
 import { laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
 import { areRestored } from '../../../inference/configs/outcomes.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 
 type Event = Pick<ConfigChange, 'resource' | 'server' | 'by' | 'at'> & { readonly key: string | readonly string[] };
 
@@ -20,14 +20,14 @@ interface Mentioned {
 }
 
 /** The fields of a finding about config changes, except for its title, text and harm. The output row names the first change. */
-export function changeFinding(cluster: Cluster, events: readonly Event[], mentioned: Mentioned = {}) {
+export function changeFinding(model: Model, events: readonly Event[], mentioned: Mentioned = {}) {
   const keys = [...new Set(events.flatMap((event) => event.key))];
   const first = events[0] as Event;
   const { by, at, server } = first;
   const resource = namedResource(first.resource);
   const isOneResource = events.every(({ resource }) => resource.name === first.resource.name);
   const resources = [...events, ...(mentioned.resources ?? [])];
-  const entities = entitiesOfConfigs(cluster, resources);
+  const entities = entitiesOfConfigs(model, resources);
   const evidence: Evidence = {
     view: 'timeline',
     resource: isOneResource ? resource : undefined,
@@ -51,9 +51,9 @@ export function changeFinding(cluster: Cluster, events: readonly Event[], mentio
 }
 
 /** Like {@link changeFinding}, for whole requests. `keys` are the configs that the finding is about. */
-export function writeFinding(cluster: Cluster, writes: readonly ConfigWrite[], keys: readonly string[]) {
+export function writeFinding(model: Model, writes: readonly ConfigWrite[], keys: readonly string[]) {
   const events = writes.map((write) => ({ by: write, resource: write.resource, at: write.first, server: write.server, key: keys }));
-  return changeFinding(cluster, events);
+  return changeFinding(model, events);
 }
 
 /**
@@ -62,16 +62,16 @@ export function writeFinding(cluster: Cluster, writes: readonly ConfigWrite[], k
  * Only harmful changes have that advice, and only their findings name who ended them.
  */
 export function findingWithOutcome(
-  cluster: Cluster,
+  model: Model,
   changes: readonly ConfigChange[],
   { title, text, keys = [], afterUndo }: Pick<Finding, 'title' | 'text'> & Pick<Mentioned, 'keys'> & { readonly afterUndo?: string },
 ): Finding {
   const isHarmful = afterUndo !== undefined;
-  const isUndone = isHarmful && areRestored(cluster, changes);
+  const isUndone = isHarmful && areRestored(model, changes);
   return {
-    ...changeFinding(cluster, changes, { keys, clients: isHarmful ? laterAuthors(changes) : [] }),
+    ...changeFinding(model, changes, { keys, clients: isHarmful ? laterAuthors(changes) : [] }),
     title: isUndone ? message`${title} (later undone)` : title,
-    text: [...text, ...outcomeSentences(cluster, changes, isHarmful)],
+    text: [...text, ...outcomeSentences(model, changes, isHarmful)],
     action: isUndone ? afterUndo : undefined,
   };
 }

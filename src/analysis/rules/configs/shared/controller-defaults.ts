@@ -10,7 +10,7 @@ import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { resourcesInShort, resourcesMessage } from '../../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../../findings/wording/config-values.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 import { writeFinding } from './change-finding.ts';
 
 /** What the controller decides if a CreateTopics request leaves it open (KIP-464, `ReplicationControlManager.createTopic`). */
@@ -20,16 +20,16 @@ const DEFAULTS = [
 ] as const;
 
 /** The new topics that got the controller's default, although another value was set for a broker. */
-export function controllerDefaultFindings(cluster: Cluster): Finding[] {
-  const creations = cluster.configs.writes().filter((write) => write.layout !== null && isAccepted(write));
+export function controllerDefaultFindings(model: Model): Finding[] {
+  const creations = model.configs.writes().filter((write) => write.layout !== null && isAccepted(write));
   return DEFAULTS.flatMap(({ key, setting, noun, asked, given }) => {
     const differing = creations.flatMap((write) => {
       const count = write.layout?.[asked] === null ? write.layout[given] : null;
-      const broker = count === null ? null : brokerValue(cluster, write, key);
+      const broker = count === null ? null : brokerValue(model, write, key);
       return count === null || broker === null || Number(broker.state.value) === count ? [] : { write, count, broker };
     });
     const groups = grouped(differing, ({ write, count, broker }) => [
-      [clusterIdOf(cluster, write.server), write.client.serial],
+      [clusterIdOf(model, write.server), write.client.serial],
       [count, broker.state.value],
     ]);
     return groups.map((alike): Finding => {
@@ -37,7 +37,7 @@ export function controllerDefaultFindings(cluster: Cluster): Finding[] {
       const writes = alike.map((each) => each.write);
       const [name, got] = [say.configKey(key), say.counted(count, noun)];
       return {
-        ...writeFinding(cluster, writes, [key]),
+        ...writeFinding(model, writes, [key]),
         title: message`${resourcesInShort(writes)} got ${got} from the controller's ${name}, not the broker's ${Number(broker.state.value)}`,
         text: [
           message`${say.actor(write)} created ${resourcesMessage(writes)} without a ${plain(setting)}, and got ${got}`,
@@ -51,7 +51,7 @@ export function controllerDefaultFindings(cluster: Cluster): Finding[] {
 }
 
 /** The value at the broker that got the request, or else at another one of its cluster. Null if it is unknown, or if nobody set it. */
-function brokerValue({ configs }: Cluster, { server, first }: ConfigWrite, key: string) {
+function brokerValue({ configs }: Model, { server, first }: ConfigWrite, key: string) {
   for (const resource of [configs.ofBrokerAt(server), ...configs.resources(BROKER)]) {
     const state = resource && configs.valueAt(resource, key, first, server);
     if (state) return isDefaultConfig(BROKER, { key, ...state }) ? null : { resource, state };

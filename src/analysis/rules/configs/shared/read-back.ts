@@ -5,13 +5,13 @@ import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { partitionChanges } from '../../../entities/replicas.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
 
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import { derived, type Model } from '../../../model/model.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 
 /** The changes of each topic's partitions that added or removed replicas. */
-const resizes = derived((cluster) =>
+const resizes = derived((model) =>
   indexed(
-    partitionChanges(cluster).filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
+    partitionChanges(model).filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
     ({ topic }) => topic,
   ),
 );
@@ -20,12 +20,12 @@ const resizes = derived((cluster) =>
  * The replica counts before and after a change of `replication.factor`. Redpanda changes a topic's replicas through that config, and only
  * Metadata shows the result.
  */
-export function replicasAfter(change: ConfigChange, cluster: Cluster): { readonly before: number | null; readonly after: number } | null {
+export function replicasAfter(change: ConfigChange, model: Model): { readonly before: number | null; readonly after: number } | null {
   const { resource, key, to, at } = change;
   if (resource.type !== TOPIC || key !== 'replication.factor' || !to.isSet) return null;
-  const [topic, after] = [topicOfConfig(cluster, change), Number(to.value)];
+  const [topic, after] = [topicOfConfig(model, change), Number(to.value)];
   const isWanted = ({ since, replicas }: PartitionState) => isAfter(since, at) && replicas.length === after;
-  const resize = resizes(cluster)
+  const resize = resizes(model)
     .get(topic)
     ?.find((each) => isWanted(each.to));
   if (resize !== undefined) return { before: resize.from.replicas.length, after };

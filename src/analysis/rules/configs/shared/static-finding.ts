@@ -6,7 +6,7 @@ import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { keysMessage, resourcesMessage } from '../../../findings/wording/config-changes.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 import { findingWithOutcome } from './change-finding.ts';
 
 /** This many keys are listed with their values. */
@@ -19,14 +19,14 @@ interface Words {
 }
 
 /** A finding about new values in brokers' properties files. */
-export function staticFinding(cluster: Cluster, values: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
+export function staticFinding(model: Model, values: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
   const all = values.flatMap(({ changes }) => changes);
   const brokers = [...new Set(values.flatMap((each) => each.brokers))];
   const inheriting = all.filter(({ resource }) => !isOneBroker(resource));
   const firsts = values.map(({ changes }) => changes[0]);
   const [detailed, others] = [firsts.slice(0, MAX_DETAILED), firsts.slice(MAX_DETAILED)];
   const details = detailed.map((change) => message`${say.configKey(change.key)}${valuesMessage(change)}`);
-  const finding = findingWithOutcome(cluster, firsts, {
+  const finding = findingWithOutcome(model, firsts, {
     ...advice,
     title: titleOf(say.brokers(brokers)),
     text: [
@@ -39,5 +39,5 @@ export function staticFinding(cluster: Cluster, values: readonly StaticChange[],
     ],
     keys: inheriting.map(({ key }) => key),
   });
-  return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(cluster, all), brokers } };
+  return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, all), brokers } };
 }

@@ -15,8 +15,8 @@ import { shortConnections } from '../../../inference/connections/short-connectio
 import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../inference/coverage.ts';
 import { faultBehind } from '../../../inference/network/path-faults.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Unanswered } from '../../../model/connections.ts';
+import { derived, type Model } from '../../../model/model.ts';
 import { versionKey } from '../../../model/requests.ts';
 import { comparedUnanswered } from './connection-peers.ts';
 
@@ -52,25 +52,25 @@ const COMPARED_WITH_PEER: readonly Closing['why'][] = ['unknown', 'login-missing
 const closedRequests = derived(({ connections }) => connections.unanswered.all().filter(({ isEndedByClose }) => isEndedByClose));
 
 /** The closings that are not explained by an outage, a network fault, a connection limit or a protocol mismatch. */
-export const closings = derived((cluster): Closing[] => {
-  const requests = closedRequests(cluster);
+export const closings = derived((model): Closing[] => {
+  const requests = closedRequests(model);
   const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ origin }) => origin.endpoint));
-  const limited = new Set(shortConnections(cluster, 'rejected').map(([first]) => pathKey(first)));
+  const limited = new Set(shortConnections(model, 'rejected').map(([first]) => pathKey(first)));
   return requests.flatMap((request): Closing[] => {
     const { origin } = request;
-    const connection = connectionOf(cluster, origin);
+    const connection = connectionOf(model, origin);
     const afterMillis = elapsed(origin.first, connection?.ended ?? null);
-    if (connection && outageConnections(cluster).has(connection)) return [];
-    if (request.isUnsupported && !answeredVersions(cluster).has(serverVersionKey(origin, request.apiVersion)))
+    if (connection && outageConnections(model).has(connection)) return [];
+    if (request.isUnsupported && !answeredVersions(model).has(serverVersionKey(origin, request.apiVersion)))
       return [{ ...request, why: 'version', afterMillis }];
-    if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(cluster, origin, connection)) return [];
-    if (afterMillis >= STALL_MILLIS && faultBehind(cluster, origin, connection.ended, afterMillis) !== null) return [];
+    if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(model, origin, connection)) return [];
+    if (afterMillis >= STALL_MILLIS && faultBehind(model, origin, connection.ended, afterMillis) !== null) return [];
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];
     if (isTls(connection.serverFirstBytes) && !isTls(connection.clientFirstBytes)) return [];
     if (serverClosedAfter(isProxyHeader, connection)) return [];
     // When a SASL session has expired, a broker also drops the pending responses (KIP-368).
-    const why = expired.has(origin.endpoint) ? 'login-expired' : whyClosed(cluster, request, connection);
-    const isDoubtful = mayBeEndedByStop(cluster, connection) || !wouldShowResponse(cluster, origin, connection.ended);
+    const why = expired.has(origin.endpoint) ? 'login-expired' : whyClosed(model, request, connection);
+    const isDoubtful = mayBeEndedByStop(model, connection) || !wouldShowResponse(model, origin, connection.ended);
     return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? [] : [{ ...request, why, afterMillis }];
   });
 });
@@ -90,22 +90,22 @@ const answeredVersions = derived(({ requests, profiles }) => {
 });
 
 /** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
-const closedRequestsByHost = derived((cluster) =>
-  indexed(inOrder(closedRequests(cluster).map(({ origin }) => origin)), ({ endpoint }) => peerHost({ client: endpoint })),
+const closedRequestsByHost = derived((model) =>
+  indexed(inOrder(closedRequests(model).map(({ origin }) => origin)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
 
 /** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
-function isPassedOnByProxy(cluster: Cluster, { first }: Origin, connection: Connection): boolean {
+function isPassedOnByProxy(model: Model, { first }: Origin, connection: Connection): boolean {
   const { server, ended } = connection;
   if (peerHost(connection) === server.host) return false;
-  const own = lastWhere(closedRequestsByHost(cluster).get(server.host) ?? [], (each) => !(elapsed(ended, each.first) > EARLY_MILLIS));
+  const own = lastWhere(closedRequestsByHost(model).get(server.host) ?? [], (each) => !(elapsed(ended, each.first) > EARLY_MILLIS));
   return own !== undefined && !(elapsed(own.first, first) > EARLY_MILLIS);
 }
 
-function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
+function whyClosed(model: Model, request: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
   const { origin, bytes, isSentWhole } = request;
-  const server = cluster.servers.of(origin.server);
-  if (cluster.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
+  const server = model.servers.of(origin.server);
+  if (model.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
   // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
   if (bytes > MAX_REQUEST_BYTES || (!isSentWhole && bytes > LARGE_REQUEST_BYTES)) return 'too-large';
   if (request.isUnnegotiated && server.offer === null && origin.apiKey !== API_VERSIONS) return 'unnegotiated';
@@ -123,14 +123,14 @@ interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
 }
 
 /** One finding for each server that closed connections for this reason. */
-export function closedFor(cluster: Cluster, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
-  const chosen = closings(cluster).filter((closing) => closing.why === why);
+export function closedFor(model: Model, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
+  const chosen = closings(model).filter((closing) => closing.why === why);
   return [...indexed(chosen, ({ origin }) => origin.server)].map(([server, group]) => {
     const [{ answeredAt, afterMillis }] = group;
     const origins = group.map((each) => each.origin);
     const clients = unique(origins, ({ client }) => client);
-    const closed = unique(origins, (each) => connectionOf(cluster, each));
-    const [listener, briefListener] = [say.listener(cluster, server), say.listener(cluster, server, 'short')];
+    const closed = unique(origins, (each) => connectionOf(model, each));
+    const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
     const connections = say.counted(closed.length, 'connection');
     const unanswered = message`${say.clients(clients)} got no response to ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))}`;
     const delay =
@@ -139,16 +139,16 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (group
     const finding = findingFrom(origins, {
       title: message`requests to ${briefListener} ended in a reset on ${connections}`,
       text: [unanswered, message`a reset ended ${connections} to ${listener}`, delay, NO_TCP_EVIDENCE],
-      about: atServers(cluster, [server]),
+      about: atServers(model, [server]),
       variant: why,
       count: closed.length,
       evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
       harm: why === 'stale' ? null : blockedDuring(origins),
     });
     // The capture may not show whether the server or the network ended the connections.
-    if (NOT_CAUSED_BY_REQUEST.includes(why) && closed.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server)) return finding;
+    if (NOT_CAUSED_BY_REQUEST.includes(why) && closed.some((each) => each?.isReset) && lacksTcpEvidence(model, server)) return finding;
     const { occasion, cause, ...rest } = explain(group);
-    const compared = COMPARED_WITH_PEER.includes(why) ? comparedUnanswered(cluster, group) : [];
+    const compared = COMPARED_WITH_PEER.includes(why) ? comparedUnanswered(model, group) : [];
     const text = [unanswered, message`${listener} closed ${connections} instead of responding`, delay, ...cause, ...compared];
     return { ...finding, title: message`${briefListener} closed ${connections} ${occasion}`, text, ...rest };
   });

@@ -7,15 +7,15 @@ import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '.
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { MAX_LOGIN_RESPONSES } from '../../../inference/connections/short-connections.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Unanswered } from '../../../model/connections.ts';
+import { derived, type Model } from '../../../model/model.ts';
 
 /** The members of a failed connection that the comparison needs. */
 type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
 /** The latest working connection of each host to each server. */
-const working = derived((cluster) => {
-  const all = tcpConnections(cluster).filter((connection) => isWorking(cluster, connection));
+const working = derived((model) => {
+  const all = tcpConnections(model).filter((connection) => isWorking(model, connection));
   const latest = Array.from(indexed(all, ({ host, server }) => `${host} ${server}`).values(), (same) =>
     same.reduce((one, other) => (isAfter(other.last, one.last) ? other : one)),
   );
@@ -26,15 +26,15 @@ const working = derived((cluster) => {
 });
 
 /** Whether the server accepted the client. Without TLS keys, the only evidence is that it sent more responses than a login needs. */
-function isWorking(cluster: Cluster, { stream, server, responses, clientFirstBytes, attempts }: Connection): boolean {
-  const client = cluster.network.byStream.get(stream)?.client;
-  if (client !== undefined) return responses > 0 && cluster.profiles.of(client)?.served?.has(server) === true;
-  return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientFirstBytes)) && carriesKafka(cluster, server);
+function isWorking(model: Model, { stream, server, responses, clientFirstBytes, attempts }: Connection): boolean {
+  const client = model.network.byStream.get(stream)?.client;
+  if (client !== undefined) return responses > 0 && model.profiles.of(client)?.served?.has(server) === true;
+  return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientFirstBytes)) && carriesKafka(model, server);
 }
 
-function connectionAttempt(cluster: Cluster, { stream, host, server, first, last }: Failed): Attempt {
-  const client = cluster.network.byStream.get(stream)?.client;
-  const sender = client === undefined ? { client: null, host, server } : attemptOf(cluster, { client, server, principal: null });
+function connectionAttempt(model: Model, { stream, host, server, first, last }: Failed): Attempt {
+  const client = model.network.byStream.get(stream)?.client;
+  const sender = client === undefined ? { client: null, host, server } : attemptOf(model, { client, server, principal: null });
   return { ...sender, span: { first, last } };
 }
 
@@ -42,29 +42,29 @@ function connectionAttempt(cluster: Cluster, { stream, host, server, first, last
  * Compares failed connections with one that worked at the same time or later: from another host to the same server, or else to the same
  * port in the other address family. A connection that ended earlier says nothing about the server's state at the time.
  */
-export function comparedConnections(cluster: Cluster, group: NonEmpty<Failed>): Sentences {
+export function comparedConnections(model: Model, group: NonEmpty<Failed>): Sentences {
   const [{ server }] = group;
-  const failed = group.map((each) => connectionAttempt(cluster, each)) as NonEmpty<Attempt>;
+  const failed = group.map((each) => connectionAttempt(model, each)) as NonEmpty<Attempt>;
   const hosts = new Set(group.map(({ host }) => host));
   const { first } = spanOf(group);
   const toPeer = (peer: Connection) => {
     const isComparable =
-      peer.server === server ? !hosts.has(peer.host) : !hasSeveralClusters(cluster) || isOneCluster(cluster, server, peer.server);
-    return isComparable && isAfter(peer.last, first) ? connectionAttempt(cluster, peer) : null;
+      peer.server === server ? !hosts.has(peer.host) : !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
+    return isComparable && isAfter(peer.last, first) ? connectionAttempt(model, peer) : null;
   };
   const success = (peer: Attempt) =>
     message`had a working connection to ${peer.server === server ? 'the same address' : message`the same port (${say.server(peer.server)})`}`;
-  const { byServer, byPort } = working(cluster);
+  const { byServer, byPort } = working(model);
   const atServer = comparedWithPeer(failed, byServer.get(server), toPeer, success);
   return atServer.length > 0 ? atServer : comparedWithPeer(failed, byPort.get(`${server.port} ${!server.isIpv6}`), toPeer, success);
 }
 
 /** Compares unanswered requests to one server with a client whose requests succeeded there. Only the first request's API is compared. */
-export function comparedUnanswered(cluster: Cluster, group: NonEmpty<Unanswered>): Sentences {
+export function comparedUnanswered(model: Model, group: NonEmpty<Unanswered>): Sentences {
   const { apiKey } = group[0].origin;
   const failed = group
     .filter(({ origin }) => origin.apiKey === apiKey)
-    .map(({ origin, apiVersion }): Attempt => ({ ...attemptOf(cluster, origin), api: { key: apiKey, version: apiVersion } }));
+    .map(({ origin, apiVersion }): Attempt => ({ ...attemptOf(model, origin), api: { key: apiKey, version: apiVersion } }));
   const clients = group.map(({ origin }) => origin.client);
-  return comparedWithServed(cluster, failed as NonEmpty<Attempt>, apiKey, clients);
+  return comparedWithServed(model, failed as NonEmpty<Attempt>, apiKey, clients);
 }

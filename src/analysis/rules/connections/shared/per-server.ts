@@ -7,7 +7,7 @@ import type { Finding } from '../../../findings/rule.ts';
 import { atServers, type OwnFields } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { clientsOf } from '../../../inference/network/paths.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 
 /** The phrases for some connections to one server. */
 export interface ConnectionWords {
@@ -28,18 +28,18 @@ export interface ConnectionWords {
  * blocked, and the evidence is their trace.
  */
 export function perServer(
-  cluster: Cluster,
+  model: Model,
   connections: readonly Connection[],
   describe: (words: ConnectionWords, group: NonEmpty<Connection>) => OwnFields,
 ): Finding[] {
   return [...indexed(connections, ({ server }) => server)].map(([server, group]) => {
     const [{ client, host }] = group;
     const hosts = unique(group, (each) => each.host);
-    const clients = clientsOf(cluster, group);
+    const clients = clientsOf(model, group);
     const span = spanOf(group.map(({ first }) => first));
     const words = {
-      server: say.listener(cluster, server),
-      briefServer: say.listener(cluster, server, 'short'),
+      server: say.listener(model, server),
+      briefServer: say.listener(model, server, 'short'),
       clients: clientsAndHosts(clients, hosts),
       briefHosts: say.hostsInBrief(hosts),
       connections: say.counted(group.length, 'connection'),
@@ -49,7 +49,7 @@ export function perServer(
       ...span,
       client,
       server,
-      about: { ...atServers(cluster, [server]), clients, hosts },
+      about: { ...atServers(model, [server]), clients, hosts },
       evidence: { view: 'trace', server, host },
       harm: { kind: 'blocked', clients: hosts.length, millis: elapsed(span.first, span.last) },
       ...describe(words, group),

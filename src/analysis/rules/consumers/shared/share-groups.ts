@@ -4,14 +4,14 @@ import type { OffsetRange } from '../../../../protocol/decode/shares.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { GROUP } from '../../../../protocol/schema/enums.ts';
 import type { SharePartition } from '../../../entities/shares.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 
 // What the rules about share groups have in common.
 
 export const shareApis = apiKeysOf('ShareFetch', 'ShareAcknowledge');
 
 /** The value of a group config at a time; null if the capture doesn't show it. */
-export function groupConfigAt({ configs }: Cluster, { group, origin }: SharePartition, key: string, at: PacketPosition): string | null {
+export function groupConfigAt({ configs }: Model, { group, origin }: SharePartition, key: string, at: PacketPosition): string | null {
   return configs.valueAt({ type: GROUP, name: group.id }, key, at, origin.server)?.value ?? null;
 }
 

@@ -6,15 +6,15 @@ import { shareOffsetsIn } from '../../../entities/shares.ts';
 import { type Finding, findingFrom } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { MIN_RISE_SECONDS } from '../../../inference/trend.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 
 /** Two reports can't tell growth from jitter, so the lag must grow by this many records, and by this factor. */
 const MIN_GROWTH_RECORDS = 100;
 const MIN_GROWTH_FACTOR = 1.5;
 
 /** The findings of `lag-growing` about share groups, from the first and the last lag that a broker reported. They are notices. */
-export function* growingShareLags(cluster: Cluster): Generator<Finding> {
-  const known = shareOffsetsIn(cluster).filter(({ first, latest }) => first.lag !== null && latest.lag !== null);
+export function* growingShareLags(model: Model): Generator<Finding> {
+  const known = shareOffsetsIn(model).filter(({ first, latest }) => first.lag !== null && latest.lag !== null);
   for (const offsets of grouped(known, ({ group, topic }) => [group, topic])) {
     const [{ group, topic }] = offsets;
     const [from, to] = [sumOf(offsets, ({ first }) => first.lag ?? 0), sumOf(offsets, ({ latest }) => latest.lag ?? 0)];

@@ -14,7 +14,7 @@ import { offsetsInPartitions } from '../../../findings/wording/partition-offsets
 import { type PollTimeout, pollIntervalCausingRemoval, type Wait } from '../../../inference/groups/poll-timeouts.ts';
 import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
 import { successorOf } from '../../../inference/groups/timeouts.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import { derived, type Model } from '../../../model/model.ts';
 import { groupFields, rebalanced } from './group-findings.ts';
 
 // The findings of `group-unsettled` about members that lost their membership to a timeout.
@@ -39,22 +39,17 @@ export interface LoopRebalances {
 }
 
 /** An expired session is a problem, because nobody read the member's partitions meanwhile, unless it had none. */
-export function describeRemovals(
-  cluster: Cluster,
-  membership: Membership,
-  removals: NonEmpty<Removal>,
-  loop: LoopRebalances | null,
-): Finding {
+export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
   const { group } = membership;
   const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
   const { member, millis, timeout } = longest;
   const span = spanOf(removals.flatMap((each) => [each, each.origin]));
-  const { text, ...fields } = commonFields(cluster, membership, removals, span, loop);
+  const { text, ...fields } = commonFields(model, membership, removals, span, loop);
   const { clients, errors } = fields.about;
 
   const silence = message`${removals.length > 1 ? 'up to ' : ''}${say.duration(millis)}`;
   const limit = timeout && say.duration(timeout.millis);
-  const pollMillis = removals.map((each) => pollIntervalCausingRemoval(cluster, each)).find((each) => each !== null);
+  const pollMillis = removals.map((each) => pollIntervalCausingRemoval(model, each)).find((each) => each !== null);
   const title = titleOfRemovals(group, removals.length, longest, pollMillis);
   const blockedMillis = sumOf(removals, (each) => (each.member.assignment?.partitions === 0 ? 0 : each.millis));
   return {
@@ -67,7 +62,7 @@ export function describeRemovals(
       errors.length > 0
         ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.listed(errors.map(say.error))}`
         : message`the consumer then joined as a new member`,
-      errors.length > 0 && successorOf(cluster, member) !== undefined && message`the same process then joined again as a new member`,
+      errors.length > 0 && successorOf(model, member) !== undefined && message`the same process then joined again as a new member`,
       member.end?.origin === member.origin &&
         message`the member's first request in the capture already got this error, so the fault began earlier`,
       pollMillis !== undefined &&
@@ -96,7 +91,7 @@ function titleOfRemovals(group: Group, count: number, { millis, timeout }: Remov
 
 /** A single timeout that is only probable is a notice. */
 export function describePollTimeouts(
-  cluster: Cluster,
+  model: Model,
   membership: Membership,
   timeouts: NonEmpty<PollTimeout>,
   loop: LoopRebalances | null,
@@ -109,7 +104,7 @@ export function describePollTimeouts(
   const reason = timeouts.map(({ member }) => member.end?.reason).find(Boolean);
   // The last poll is not in the capture. It came after the member's latest rebalance.
   const span = spanOf(timeouts.map(({ member, origin }) => ({ first: member.steadySince, last: origin.last })));
-  const { text, ...fields } = commonFields(cluster, membership, timeouts, span, loop);
+  const { text, ...fields } = commonFields(model, membership, timeouts, span, loop);
   const { clients } = fields.about;
 
   const who = clients.length === 1 ? message`a consumer` : say.counted(clients.length, 'consumer');
@@ -152,11 +147,11 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   return message`${often}the consumer left ${time} after ${plain(waitStarts[shown[0].since])}`;
 }
 
-const failuresByGroup = derived((cluster) => indexed(failuresOf(cluster), ({ group }) => group));
+const failuresByGroup = derived((model) => indexed(failuresOf(model), ({ group }) => group));
 
 /** The fields that both kinds of timeout have. `text` describes the consequences. */
 function commonFields(
-  cluster: Cluster,
+  model: Model,
   membership: Membership,
   timeouts: NonEmpty<{ readonly origin: Origin }>,
   span: Span,
@@ -165,12 +160,12 @@ function commonFields(
   const { group } = membership;
   const clients = unique(timeouts, ({ origin }) => origin.client);
   const affected = new Set(clients);
-  const refusals = (failuresByGroup(cluster).get(group) ?? []).filter(
+  const refusals = (failuresByGroup(model).get(group) ?? []).filter(
     ({ code, origin }) => formerMemberErrors.has(code) && affected.has(origin.client),
   );
-  const offsets = offsetsByGroup(cluster).get(group) ?? [];
+  const offsets = offsetsByGroup(model).get(group) ?? [];
   const hasCommits = offsets.some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
-  const rereads = rereadsOf(cluster, group, clients, timeouts[0].origin);
+  const rereads = rereadsOf(model, group, clients, timeouts[0].origin);
   const records = sumOf(rereads, ({ offsetsAgain }) => offsetsAgain);
   const committed = new Map(offsets.map((each) => [each.partition.likely, each.committed.value ?? 0]));
   const hasMovedOn = rereads.some(({ partition, offset }) => (committed.get(partition.likely) ?? 0) > offset);
@@ -198,16 +193,16 @@ function commonFields(
     count: timeouts.length,
     ...spanOf(loop ? [span, loop.span.last] : [span]),
     // Without a commit, the group's lag goes on growing.
-    ...(!hasCommits && { until: cluster.capture.end }),
+    ...(!hasCommits && { until: model.capture.end }),
     ...groupFields(membership),
     subjects: [group, ...clients],
   };
 }
 
 /** Where the clients went back to earlier offsets after the request `since`. */
-function rereadsOf(cluster: Cluster, group: Group, clients: readonly Client[], since: Origin) {
+function rereadsOf(model: Model, group: Group, clients: readonly Client[], since: Origin) {
   return clients
-    .flatMap((client) => positionsByClient(cluster).get(client) ?? [])
+    .flatMap((client) => positionsByClient(model).get(client) ?? [])
     .flatMap(({ reread, partition, offsetsAgain, firstOffsetAgain, group: own }) => {
       const isAfterTimeout = reread !== null && offsetsAgain > 0 && (own ?? group) === group && isAfter(reread.last, since.first);
       return isAfterTimeout ? { offset: firstOffsetAgain, partition, offsetsAgain } : [];

@@ -11,7 +11,7 @@ import * as say from '../../../findings/say.ts';
 import type { PathFault } from '../../../inference/network/path-faults.ts';
 import { faultsOf } from '../../../inference/network/path-faults.ts';
 import { clientsOf, hasDataWithin, type Path, pathsTo } from '../../../inference/network/paths.ts';
-import type { Cluster } from '../../../model/cluster.ts';
+import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 
 // Fields and phrases that all findings about network faults share.
@@ -32,22 +32,22 @@ export interface Parties {
   readonly clientCount: number;
 }
 
-function partiesOf(cluster: Cluster, fault: PathFault): Parties {
+function partiesOf(model: Model, fault: PathFault): Parties {
   const { kind, stalls, paths } = fault;
   const hosts = unique(paths, ({ host }) => host);
   const servers = unique(paths, ({ server }) => server);
   // A cut path blocks all its clients, including those whose connections show no stall.
-  const connected = stalls.length === 0 || kind === 'cut' ? paths.flatMap((path) => clientsDuring(cluster, path, fault)) : [];
-  const clients = [...new Set([...connected, ...clientsOf(cluster, stalls)])];
-  const names = { client: clientNames(clients, hosts), server: serverNames(cluster, servers) };
+  const connected = stalls.length === 0 || kind === 'cut' ? paths.flatMap((path) => clientsDuring(model, path, fault)) : [];
+  const clients = [...new Set([...connected, ...clientsOf(model, stalls)])];
+  const names = { client: clientNames(clients, hosts), server: serverNames(model, servers) };
   return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
 }
 
 /** The clients of a path, except those whose connections on it were all opened after the fault or closed before it. */
-function clientsDuring(cluster: Cluster, { clients, server }: Path, { first, millis }: PathFault): Client[] {
+function clientsDuring(model: Model, { clients, server }: Path, { first, millis }: PathFault): Client[] {
   const isOutside = (each: Connection) => (each.attempts > 0 && elapsed(first, each.first) > millis) || elapsed(each.ended, first) > 0;
   return clients.filter((client) => {
-    const own = connectionsOf(cluster, client).filter((each) => each.server.address === server.address);
+    const own = connectionsOf(model, client).filter((each) => each.server.address === server.address);
     return own.length === 0 || !own.every(isOutside);
   });
 }
@@ -62,10 +62,10 @@ function clientNames(clients: readonly Client[], hosts: readonly string[]): EndN
   return { short, full: message`${say.clientIds(named)} ${where} ${hosts.length === 1 ? say.listed(hosts.map(say.host)) : short}` };
 }
 
-function serverNames(cluster: Cluster, servers: readonly Server[]): EndNames {
+function serverNames(model: Model, servers: readonly Server[]): EndNames {
   const [first, ...others] = servers as [Server, ...Server[]];
-  if (others.length === 0) return { short: say.listener(cluster, first, 'short'), full: say.listener(cluster, first) };
-  const { brokers } = atServers(cluster, servers);
+  if (others.length === 0) return { short: say.listener(model, first, 'short'), full: say.listener(model, first) };
+  const { brokers } = atServers(model, servers);
   if (brokers.every(({ nodeId }) => nodeId !== null))
     return { short: brokers.length > 2 ? say.counted(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
   return { short: say.counted(servers.length, 'server'), full: message`servers ${say.listed(servers.map(say.server))}` };
@@ -78,18 +78,18 @@ export function fromAndTo({ names }: Parties, sender: Side | null | undefined): 
 
 /** One finding for each fault of these kinds. `describe` gets the fields that it may override. */
 export function perFault(
-  cluster: Cluster,
+  model: Model,
   kinds: readonly PathFault['kind'][],
   describe: (fault: PathFault, parties: Parties, fields: ReturnType<typeof faultFields>) => OwnFields,
 ): Finding[] {
-  return faultsOf(cluster, ...kinds).map((fault) => {
-    const parties = partiesOf(cluster, fault);
-    const fields = faultFields(cluster, fault, parties);
+  return faultsOf(model, ...kinds).map((fault) => {
+    const parties = partiesOf(model, fault);
+    const fields = faultFields(model, fault, parties);
     return { ...fields, ...describe(fault, parties, fields) };
   });
 }
 
-function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, servers }: Parties) {
+function faultFields(model: Model, fault: PathFault, { clients, hosts, servers }: Parties) {
   const { stalls, episodes, first, millis, kind } = fault;
   const [{ host, server }] = fault.paths;
   const presumedMillis = maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis);
@@ -103,7 +103,7 @@ function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, serve
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
     ...(clients[0] && { clientId: clients[0].id }),
-    about: { clients, hosts, ...atServers(cluster, servers) },
+    about: { clients, hosts, ...atServers(model, servers) },
     evidence: evidenceOf(fault, servers),
     subjects: [fault, ...(isLasting ? [...clients, ...fault.paths] : [])],
   } satisfies Partial<Finding>;
@@ -116,7 +116,7 @@ function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[])
 }
 
 /** `Produce took up to 640 ms`, if a Produce request during the fault took at least `minMillis`; otherwise null. */
-export function slowestProduce({ network }: Cluster, fault: PathFault, minMillis: number): Message | null {
+export function slowestProduce({ network }: Model, fault: PathFault, minMillis: number): Message | null {
   const [slowest] = fault.paths
     .flatMap(({ host, server }) => network.useOf(host, server)?.slowestProduces ?? [])
     .filter(({ origin }) => elapsed(fault.first, origin.last) >= 0 && elapsed(fault.first, origin.first) <= fault.millis)
@@ -125,10 +125,10 @@ export function slowestProduce({ network }: Cluster, fault: PathFault, minMillis
 }
 
 /** The paths to other client hosts on which the fault's servers sent data within `millis` after the fault began. */
-export function servedMeanwhile(cluster: Cluster, fault: PathFault, millis: number): Path[] {
+export function servedMeanwhile(model: Model, fault: PathFault, millis: number): Path[] {
   const hosts = new Set(fault.paths.map(({ host }) => host));
   return unique(fault.paths, ({ server }) => server)
-    .flatMap((server) => pathsTo(cluster, server))
+    .flatMap((server) => pathsTo(model, server))
     .filter((path) => !hosts.has(path.host) && hasDataWithin(path.toClient, fault.first, millis));
 }
 
@@ -141,8 +141,8 @@ export function otherHosts(others: readonly Path[]): Message {
  * Says that other hosts got responses during the fault. Retransmission backoff makes a stall last up to twice as long as its cause, so only
  * the first half of the stall counts.
  */
-export function othersServed(cluster: Cluster, fault: PathFault): Message | null {
-  const others = servedMeanwhile(cluster, fault, (fault.stalls[0]?.presumedMillis ?? 0) / 2);
+export function othersServed(model: Model, fault: PathFault): Message | null {
+  const others = servedMeanwhile(model, fault, (fault.stalls[0]?.presumedMillis ?? 0) / 2);
   return others.length === 0 ? null : message`meanwhile ${otherHosts(others)} got responses`;
 }
 
@@ -150,7 +150,7 @@ export function othersServed(cluster: Cluster, fault: PathFault): Message | null
  * `the connection had been idle for 8 s`, with the shortest idle time. An idle period that began before the capture was longer than
  * measured, so it is used only if there is no other.
  */
-export function idleBefore({ capture }: Cluster, stalls: readonly Stall[]): Message {
+export function idleBefore({ capture }: Model, stalls: readonly Stall[]): Message {
   const whole = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
   const millis = (whole.length > 0 ? whole : stalls).map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));
   const which = stalls.length === 1 ? 'connection' : say.counted(stalls.length, 'connection');

@@ -12,9 +12,9 @@ import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedAp
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { dataPathApis } from '../../../inference/requests/triage.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
+import { derived, type Model } from '../../../model/model.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 
 // Decides which successful clients (peers) can be compared with the clients that got errors:
@@ -34,26 +34,26 @@ const clientSpecificRetriable = errorCodesOf('CORRUPT_MESSAGE');
 const resourceIndependentErrors = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED');
 
 /** Compares the clients of a finding about errors with a peer. Empty if the errors ended, or have a known cause. */
-export function peerSentences(cluster: Cluster, summary: ErrorSummary): Sentences {
+export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
   const { errors, failure, codes, hasRecovered, isResent } = summary;
   const { origin, code, resource, details, topic, group } = failure;
   if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
-  if (errors[0].family === 'login') return comparedLogins(cluster, summary);
+  if (errors[0].family === 'login') return comparedLogins(model, summary);
   const isClusterState = (each: number) => errorFacts(origin.apiKey, each).kind !== 'failure' && !clientSpecificRetriable.has(each);
   if (codes.some((each) => isClusterState(each) || membershipErrors.has(each))) return [];
   const isSameTask = ({ failure: other }: (typeof errors)[number]) =>
     other.origin.apiKey === origin.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
-  const failed = errors.filter(isSameTask).map((each) => failedAttempt(cluster, each.failure)) as NonEmpty<Attempt>;
+  const failed = errors.filter(isSameTask).map((each) => failedAttempt(model, each.failure)) as NonEmpty<Attempt>;
   if (topic !== null && (origin.apiKey === PRODUCE || readApis.has(origin.apiKey) || topicLookups.has(origin.apiKey)))
-    return comparedInTopic(cluster, failed, topic, origin.apiKey, summary);
-  if (group !== null && topic === null) return comparedInGroup(cluster, failed, group, summary);
+    return comparedInTopic(model, failed, topic, origin.apiKey, summary);
+  if (group !== null && topic === null) return comparedInGroup(model, failed, group, summary);
   // An admin request fails because of its content, such as a quota entity or an ACL, and a peer's request had other content.
   const isUnspecific = dataPathApis.has(origin.apiKey) && resource === null && details.transactionalId === null;
-  return isUnspecific || resourceIndependentErrors.has(code) ? comparedWithServed(cluster, failed, origin.apiKey, summary.clients) : [];
+  return isUnspecific || resourceIndependentErrors.has(code) ? comparedWithServed(model, failed, origin.apiKey, summary.clients) : [];
 }
 
-function failedAttempt(cluster: Cluster, { origin, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
-  const known = attemptOf(cluster, origin);
+function failedAttempt(model: Model, { origin, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
+  const known = attemptOf(model, origin);
   const attempt = { ...known, span: { first, last }, software: software ?? known.software ?? null };
   if (login !== null) return { ...attempt, principal: null, mechanism: login.mechanism };
   return { ...attempt, api: apiVersion === null ? null : { key: origin.apiKey, version: apiVersion } };
@@ -62,27 +62,27 @@ function failedAttempt(cluster: Cluster, { origin, details: { apiVersion, softwa
 const loginsByUser = derived(({ logins }) => indexed(logins.all(), ({ user }) => user));
 const loginsByServer = derived(({ logins }) => indexed(logins.all(), ({ origin }) => origin.server));
 
-function comparedLogins(cluster: Cluster, { errors, failure }: ErrorSummary): Sentences {
+function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Sentences {
   const { server } = failure.origin;
   const user = failure.details.login?.user ?? null;
   const own = errors.filter((each) => (each.failure.details.login?.user ?? null) === user);
-  const failed = own.map((each) => failedAttempt(cluster, each.failure)) as NonEmpty<Attempt>;
+  const failed = own.map((each) => failedAttempt(model, each.failure)) as NonEmpty<Attempt>;
   // Processes on one host may share a client id.
   const keyOf = ({ client, software, mechanism }: Attempt) => JSON.stringify([client?.serial, software, mechanism]);
   const failing = new Set(failed.map(keyOf));
   const toPeer = ({ origin, software, mechanism, last }: AcceptedLogin) => {
-    const peer = { ...attemptOf(cluster, origin), span: { first: origin.first, last }, software, mechanism };
-    return isOneCluster(cluster, origin.server, server) && !failing.has(keyOf(peer)) ? peer : null;
+    const peer = { ...attemptOf(model, origin), span: { first: origin.first, last }, software, mechanism };
+    return isOneCluster(model, origin.server, server) && !failing.has(keyOf(peer)) ? peer : null;
   };
   if (user === null)
-    return comparedWithPeer(failed, loginsByServer(cluster).get(server), toPeer, () => message`logged in at the same listener`);
-  return comparedWithPeer(failed, loginsByUser(cluster).get(user), toPeer, () => message`logged in as the same user`);
+    return comparedWithPeer(failed, loginsByServer(model).get(server), toPeer, () => message`logged in at the same listener`);
+  return comparedWithPeer(failed, loginsByUser(model).get(user), toPeer, () => message`logged in as the same user`);
 }
 
 /** The flows of records without an error, by topic. */
-const errorFreeFlows = derived((cluster) => {
+const errorFreeFlows = derived((model) => {
   // With acks=0 nothing shows that the records were accepted.
-  const errorFree = flowsOf(cluster).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
+  const errorFree = flowsOf(model).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
   const byTopic = (role: Flow['role']) =>
     indexed(
       errorFree.filter((flow) => flow.role === role),
@@ -91,30 +91,30 @@ const errorFreeFlows = derived((cluster) => {
   return { producer: byTopic('producer'), consumer: byTopic('consumer') };
 });
 
-function comparedInTopic(cluster: Cluster, failed: NonEmpty<Attempt>, topic: Topic, apiKey: number, { clients }: ErrorSummary): Sentences {
+function comparedInTopic(model: Model, failed: NonEmpty<Attempt>, topic: Topic, apiKey: number, { clients }: ErrorSummary): Sentences {
   const failing = new Set(clients);
-  const { producer, consumer } = errorFreeFlows(cluster);
+  const { producer, consumer } = errorFreeFlows(model);
   const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && producer.has(topic));
   const toPeer = ({ origin, first, principal }: Flow) => {
     // A flow's record count includes records that got no response, so also require a successful Produce.
-    if (failing.has(origin.client) || (isWrite && servedApi(cluster, origin, PRODUCE) === null)) return null;
-    return { ...attemptOf(cluster, origin), principal, span: { first, last: origin.last }, api: servedApi(cluster, origin, apiKey) };
+    if (failing.has(origin.client) || (isWrite && servedApi(model, origin, PRODUCE) === null)) return null;
+    return { ...attemptOf(model, origin), principal, span: { first, last: origin.last }, api: servedApi(model, origin, apiKey) };
   };
   const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
   return comparedWithPeer(failed, (isWrite ? producer : consumer).get(topic), toPeer, () => success);
 }
 
-function comparedInGroup(cluster: Cluster, failed: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
+function comparedInGroup(model: Model, failed: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
   const { apiKey } = failure.origin;
   const failing = new Set(clients);
   const toPeer = ({ origin, latest, generation }: Member) => {
-    const api = servedApi(cluster, latest, apiKey);
+    const api = servedApi(model, latest, apiKey);
     if (api === null || generation === 0 || failing.has(latest.client)) return null;
-    return { ...attemptOf(cluster, latest), span: { first: origin.first, last: latest.last }, api };
+    return { ...attemptOf(model, latest), span: { first: origin.first, last: latest.last }, api };
   };
   return comparedWithPeer(
     failed,
-    membersOf(cluster, group),
+    membersOf(model, group),
     toPeer,
     () => message`succeeded with ${say.api(apiKey)} as a member of ${say.group(group)}`,
   );

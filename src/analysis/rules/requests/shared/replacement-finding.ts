@@ -12,7 +12,7 @@ import * as say from '../../../findings/say.ts';
 import { operationFinding } from '../../../findings/wording/operations.ts';
 import { unknownTopicErrors } from '../../../inference/requests/blame.ts';
 import type { Replacement } from '../../../inference/requests/replacements.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import { derived, type Model } from '../../../model/model.ts';
 
 /** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;
@@ -27,33 +27,33 @@ const changesByTopic = derived(({ configs }) =>
 );
 
 /** The configs in which the new topic differs from the old one, or may differ because the old value is unknown. */
-export function changedConfigs(cluster: Cluster, { topic, creation }: Replacement): ConfigChange[] {
-  const all = changesByTopic(cluster).get(topic.name) ?? [];
+export function changedConfigs(model: Model, { topic, creation }: Replacement): ConfigChange[] {
+  const all = changesByTopic(model).get(topic.name) ?? [];
   return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.first, creation.origin.first) === 0);
 }
 
-const unknownTopicFailures = derived((cluster) =>
+const unknownTopicFailures = derived((model) =>
   indexed(
-    failuresOf(cluster).filter(({ code }) => unknownTopicErrors.has(code)),
+    failuresOf(model).filter(({ code }) => unknownTopicErrors.has(code)),
     ({ topic }) => topic,
   ),
 );
 
 /** The requests that failed because the topic was gone. */
-export function failuresDuring(cluster: Cluster, { topic, first, last }: Replacement): Failure[] {
-  const all = unknownTopicFailures(cluster).get(topic) ?? [];
+export function failuresDuring(model: Model, { topic, first, last }: Replacement): Failure[] {
+  const all = unknownTopicFailures(model).get(topic) ?? [];
   return all.filter((each) => isAfter(each.last, first) && !(elapsed(last, each.first) > PROPAGATION_MILLIS));
 }
 
-export function replacementFinding(cluster: Cluster, replacement: Replacement): Finding {
+export function replacementFinding(model: Model, replacement: Replacement): Finding {
   const { topic, deletion, creation, idChange, first, last } = replacement;
-  const changes = changedConfigs(cluster, replacement);
+  const changes = changedConfigs(model, replacement);
   const undescribed = changes
     .slice(MAX_DESCRIBED)
     .filter(({ effect }) => effect === 'changed')
     .map(({ key }) => say.configKey(key));
-  const failures = failuresDuring(cluster, replacement);
-  const ofDeletion = deletion && operationFinding(cluster, [deletion]);
+  const failures = failuresDuring(model, replacement);
+  const ofDeletion = deletion && operationFinding(model, [deletion]);
   return {
     // The topic was gone by the first error.
     ...(ofDeletion ?? { ...aboutResource(topic), count: 1, first: failures.length > 0 ? spanOf(failures).first : first, last }),

@@ -1,5 +1,5 @@
 // model/ stores what the captures show of a cluster and its clients. The readers in read/ write it; all other folders of analysis/ only
-// read it. The class Cluster below lists its parts.
+// read it. The class Model below lists its parts.
 //
 // - Each fact is stored once, with its time.
 // - Servers and topic ids are stored as the messages had them, because a server's node id or a topic's name may appear later in the
@@ -54,7 +54,7 @@ export interface CaptureState {
 }
 
 /** All that captures show of a cluster and its clients. Readers write it; rules and queries only read it. */
-export class Cluster {
+export class Model {
   capture: CaptureState = { record: null, start: null, end: null };
   readonly limits = new Limits();
   readonly directory = new ServerDirectory(this.limits);
@@ -94,10 +94,10 @@ export class Cluster {
 }
 
 /** Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. */
-export function derived<Value>(derive: (cluster: Cluster) => Value): (cluster: Cluster) => Value {
+export function derived<Value>(derive: (model: Model) => Value): (model: Model) => Value {
   const values = new WeakMap<CaptureState, Value>();
-  return (cluster) => {
-    if (!values.has(cluster.capture)) values.set(cluster.capture, derive(cluster));
-    return values.get(cluster.capture) as Value;
+  return (model) => {
+    if (!values.has(model.capture)) values.set(model.capture, derive(model));
+    return values.get(model.capture) as Value;
   };
 }

@@ -9,7 +9,7 @@ import type { ForeignProtocol } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { apiSet } from '../../protocol/schema/api-set.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import { offers } from './bootstraps.ts';
 import { Hooks } from './hooks.ts';
@@ -19,8 +19,8 @@ import { names } from './metadata.ts';
 import { ReadExchange, type Reader } from './reader.ts';
 import { Sessions } from './session.ts';
 
-/** Passes the traffic of a dissection to readers, which build a {@link Cluster} from it. */
-export class ClusterReader implements TrafficObserver {
+/** Passes the traffic of a dissection to readers, which build a {@link Model} from it. */
+export class ModelBuilder implements TrafficObserver {
   readonly apis: ReadonlySet<number>;
   readonly followsMetadataLog: boolean;
   readonly readsRecords: Reader['readsRecords'];
@@ -29,7 +29,7 @@ export class ClusterReader implements TrafficObserver {
   /** Absent unless a reader needs TCP analysis, which costs time for each packet. */
   readonly watchConnections?: (watched: WatchedConnections) => void;
   readonly #scope: Scope;
-  readonly #cluster: Cluster;
+  readonly #model: Model;
   readonly #sessions: Sessions;
   readonly #readers: readonly Reader[];
   readonly #hooks: Hooks;
@@ -43,32 +43,32 @@ export class ClusterReader implements TrafficObserver {
   /** `readers` see everything, whatever the scope. */
   constructor(readers: readonly Reader[], scope: Scope, filteredCounts: CountReaders = {}) {
     this.#scope = scope;
-    this.#cluster = scope.cluster;
-    this.#sessions = new Sessions(this.#cluster.directory);
+    this.#model = scope.model;
+    this.#sessions = new Sessions(this.#model.directory);
     this.#readers = [logins, names, ...readers];
-    this.#hooks = new Hooks(this.#readers, this.#cluster);
-    this.#duplicateHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
+    this.#hooks = new Hooks(this.#readers, this.#model);
+    this.#duplicateHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#model) : this.#hooks;
     this.#matcher = scope.filter && new Matcher(scope, filteredCounts);
     this.apis = apiSet(this.#hooks.byApi.keys());
     this.followsMetadataLog = readers.some(({ metadataLog }) => metadataLog);
     this.readsRecords = readers.find((reader) => reader.readsRecords)?.readsRecords;
     const watch = readers.find((reader) => reader.watch)?.watch;
-    if (watch) this.watchConnections = (watched) => watch(watched, this.#cluster);
+    if (watch) this.watchConnections = (watched) => watch(watched, this.#model);
   }
 
   /** The model as it is now, for queries. Reading may go on afterwards. */
-  snapshot(record: SummaryRecord): Cluster {
+  snapshot(record: SummaryRecord): Model {
     const [start = null, end = null] = [record.firstTime, record.lastTime].map((time) => (time === null ? null : parseIsoTime(time)));
-    this.#cluster.capture = { record, start, end };
-    return this.#cluster;
+    this.#model.capture = { record, start, end };
+    return this.#model;
   }
 
   /** The model after the last packet. It frees what only reading needs, to leave room for the rules (test/hostile/many-partitions.ts). */
-  finish(record: SummaryRecord): Cluster {
-    this.#cluster.traffic.forgetAttempts();
-    this.#cluster.offsets.forgetKeys();
-    this.#cluster.topics.forgetHighestCounts();
-    for (const fetcher of this.#cluster.fetchers.all()) fetcher.finish();
+  finish(record: SummaryRecord): Model {
+    this.#model.traffic.forgetAttempts();
+    this.#model.offsets.forgetKeys();
+    this.#model.topics.forgetHighestCounts();
+    for (const fetcher of this.#model.fetchers.all()) fetcher.finish();
     return this.snapshot(record);
   }
 
@@ -86,26 +86,26 @@ export class ClusterReader implements TrafficObserver {
 
   request(connection: KafkaConnection, { apiKey, clientId }: RequestHead, first: PacketPosition): void {
     const session = this.#sessions.of(connection);
-    if (!session.hasRequest && !connection.fromStart) this.#cluster.connections.withoutBeginning++;
+    if (!session.hasRequest && !connection.fromStart) this.#model.connections.withoutBeginning++;
     session.hasRequest = true;
     session.clientId = clientId;
     const reads = this.#hooksOf(connection).request;
-    for (let i = 0; i < reads.length; i++) reads[i]?.(apiKey, clientId, first, session, this.#cluster);
+    for (let i = 0; i < reads.length; i++) reads[i]?.(apiKey, clientId, first, session, this.#model);
   }
 
   call(call: Call): void {
     const session = this.#sessions.of(call.connection);
     const isChosen = this.#matcher?.chooseCall(call);
     const reads = this.#hooksOf(call.connection).call;
-    for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#cluster);
+    for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#model);
     if (isChosen) this.#matcher?.countCall(call, session);
   }
 
   exchange(decoded: DecodedExchange): void {
-    decoded.context?.topics.shareWith(this.#cluster.topics);
+    decoded.context?.topics.shareWith(this.#model.topics);
     const { connection, request } = decoded.exchange;
     const session = this.#sessions.of(connection);
-    const origin = session.origin(this.#cluster.clients, decoded.exchange, request.first);
+    const origin = session.origin(this.#model.clients, decoded.exchange, request.first);
     const exchange = new ReadExchange(origin, decoded, session);
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
@@ -113,43 +113,43 @@ export class ClusterReader implements TrafficObserver {
   }
 
   forwarded({ stream }: KafkaConnection): void {
-    this.#cluster.network.forwarded.set(stream, true);
+    this.#model.network.forwarded.set(stream, true);
   }
 
   forwardedVersions(decoded: DecodedExchange): void {
     const { connection, request } = decoded.exchange;
     const session = this.#sessions.of(connection);
-    const origin = session.origin(this.#cluster.clients, decoded.exchange, request.first);
-    if (this.#readers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, session), this.#cluster);
+    const origin = session.origin(this.#model.clients, decoded.exchange, request.first);
+    if (this.#readers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, session), this.#model);
   }
 
   gap(connection: KafkaConnection): void {
     const session = this.#sessions.of(connection);
     session.gap();
-    for (const reader of this.#readers) reader.gap?.(session, this.#cluster);
+    for (const reader of this.#readers) reader.gap?.(session, this.#model);
   }
 
   closed(connection: KafkaConnection, closing: Closing): void {
-    for (const reader of this.#readers) reader.closed?.(connection, closing, this.#sessions.of(connection), this.#cluster);
+    for (const reader of this.#readers) reader.closed?.(connection, closing, this.#sessions.of(connection), this.#model);
   }
 
   token(connection: KafkaConnection, bytes: Uint8Array, start: number, end: number, first: PacketPosition): void {
     const session = this.#sessions.of(connection);
     if (!session.bareToken(Buffer.from(bytes.subarray(start, end)))) return;
-    for (const reader of this.#readers) reader.secretToken?.(first, session, this.#cluster);
+    for (const reader of this.#readers) reader.secretToken?.(first, session, this.#model);
   }
 
   notKafka(connection: KafkaConnection, protocol: string, _detail: string, at: PacketPosition): void {
-    for (const reader of this.#readers) reader.notKafka?.(connection, protocol as ForeignProtocol['name'], at, this.#cluster);
+    for (const reader of this.#readers) reader.notKafka?.(connection, protocol as ForeignProtocol['name'], at, this.#model);
   }
 
   dnsResponse(message: Uint8Array, host: string, at: PacketPosition): void {
-    for (const reader of this.#readers) reader.dnsResponse?.(message, host, at, this.#cluster);
+    for (const reader of this.#readers) reader.dnsResponse?.(message, host, at, this.#model);
   }
 
   tls(facts: TlsFacts): void {
-    this.#cluster.directory.seen(facts.server, facts.stream, facts.serverName);
-    for (const reader of this.#readers) reader.tls?.(facts, this.#cluster);
+    this.#model.directory.seen(facts.server, facts.stream, facts.serverName);
+    for (const reader of this.#readers) reader.tls?.(facts, this.#model);
   }
 
   tlsExpected({ stream, client, server }: KafkaConnection, at: PacketPosition): void {
