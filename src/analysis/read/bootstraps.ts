@@ -12,9 +12,9 @@ const LISTED_ADDRESSES = 3;
 
 /** Reads the API versions that servers support, and which clients get past their bootstrap. */
 export const offers: Reader = {
-  ApiVersions({ origin, response, decoded, session }, { servers }) {
+  ApiVersions({ origin, response, decoded, connectionState }, { servers }) {
     if (response === null) return;
-    session.isUnnegotiated = response.errorCode !== 0;
+    connectionState.isUnnegotiated = response.errorCode !== 0;
     const server = servers.ensure(origin.server);
     const bytes = decoded.exchange.response?.size ?? 0;
     // A server sends the same list on each connection, so a response of the same size is assumed to be identical.
@@ -26,11 +26,11 @@ export const offers: Reader = {
       at: origin.last,
     };
   },
-  request(apiKey, clientId, _first, session, { clients, bootstraps }) {
-    if (session.isBootstrapped || preparingApis.has(apiKey)) return;
-    const client = session.client(clients, clientId);
-    const { server } = session;
-    session.isBootstrapped = client.isBootstrapped = true;
+  request(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
+    if (connectionState.isBootstrapped || preparingApis.has(apiKey)) return;
+    const client = connectionState.client(clients, clientId);
+    const { server } = connectionState;
+    connectionState.isBootstrapped = client.isBootstrapped = true;
     bootstraps.unfinished.delete(client);
     if (isRemote({ client, server })) bootstraps.reached.set(server, true);
   },

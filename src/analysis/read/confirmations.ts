@@ -3,10 +3,10 @@ import type { Reader } from './reader.ts';
 
 /** Times each follower from a response with uncommitted records to its next Fetch on that connection. Must come before `fetches`. */
 export const confirmations: Reader = {
-  Fetch({ origin, decoded, session, requestOutline }, model) {
+  Fetch({ origin, decoded, connectionState, requestOutline }, model) {
     const nodeId = requestOutline?.replicaId ?? -1;
-    const { replicationLink, unconfirmedSince, transitTime } = session;
-    session.unconfirmedSince = null;
+    const { replicationLink, unconfirmedSince, transitTime } = connectionState;
+    connectionState.unconfirmedSince = null;
     if (nodeId < 0 || decoded.isOfMetadataLog) return;
     if (replicationLink !== null && unconfirmedSince !== null) {
       const beyondCaptureMillis = transitTime === null ? 0 : transitTime.betweenTapsMillis + transitTime.toServerMillis;
@@ -18,15 +18,15 @@ export const confirmations: Reader = {
   partitions: {
     // The high watermark is the lowest log end offset in the ISR (`Partition.maybeIncrementLeaderHW`). So a follower that gets records from
     // below it is not in the ISR, and no write waits for it.
-    fetched({ origin, batches, highWatermark }, { decoded, session, requestOutline }, model) {
+    fetched({ origin, batches, highWatermark }, { decoded, connectionState, requestOutline }, model) {
       const nodeId = requestOutline?.replicaId ?? -1;
       if (nodeId < 0 || batches.bytes === 0 || highWatermark < 0 || batches.firstOffset < highWatermark) return;
-      session.replicationLink ??= model.confirmations.linkOf(nodeId, origin);
-      session.unconfirmedSince = decoded.exchange.response?.first ?? null;
+      connectionState.replicationLink ??= model.confirmations.linkOf(nodeId, origin);
+      connectionState.unconfirmedSince = decoded.exchange.response?.first ?? null;
     },
   },
 
-  gap(session) {
-    session.unconfirmedSince = null;
+  gap(connectionState) {
+    connectionState.unconfirmedSince = null;
   },
 };

@@ -7,8 +7,8 @@ import type { AllowedWait } from '../model/connections.ts';
 import { QUICK_MILLIS } from '../model/connections.ts';
 import type { Model } from '../model/model.ts';
 import { PathMeter } from '../model/network.ts';
+import type { ConnectionState } from './connection-state.ts';
 import type { ReadExchange, Reader } from './reader.ts';
-import type { Session } from './session.ts';
 
 const LATE_MILLIS = 1000;
 /** No client limits the size of responses to less than this. */
@@ -33,33 +33,34 @@ const replicatedApis = apiKeysOf(
 export const connections: Reader = {
   gap: openHole,
 
-  call(call, session, model) {
-    noteCoverage(call, session, model);
+  call(call, connectionState, model) {
+    noteCoverage(call, connectionState, model);
     const { connection, apiKey, response, responseState } = call;
     if (response !== null) {
-      session.answeredAt = response.last ?? response.first;
-      session.unanswered = null;
-      const server = model.servers.responded(session.server, apiKey, response.first);
+      connectionState.answeredAt = response.last ?? response.first;
+      connectionState.unanswered = null;
+      const server = model.servers.responded(connectionState.server, apiKey, response.first);
       server.isPlaintext ||= connection.tls === undefined;
-      server.servesWithoutLogin ||= session.isServed && session.hasNoLogin;
-    } else if (wasLeftWaiting(responseState)) noteUnanswered(call, session, model);
-    else if (responseState === 'not-captured') model.servers.ensure(session.server);
+      server.servesWithoutLogin ||= connectionState.isServed && connectionState.hasNoLogin;
+    } else if (wasLeftWaiting(responseState)) noteUnanswered(call, connectionState, model);
+    else if (responseState === 'not-captured') model.servers.ensure(connectionState.server);
   },
 
   every(exchange, model) {
-    const { origin, session } = exchange;
+    const { origin, connectionState } = exchange;
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
-      if (session.unanswered?.origin.first.number === origin.first.number)
-        session.unanswered.allowedWait = allowedWaitOf(origin.apiKey, exchange);
+      if (connectionState.unanswered?.origin.first.number === origin.first.number)
+        connectionState.unanswered.allowedWait = allowedWaitOf(origin.apiKey, exchange);
       return;
     }
-    if (session.hole !== null && reason === null && !exchange.decoded.response?.error) {
-      session.hole.to = response.first;
-      session.hole = null;
+    if (connectionState.hole !== null && reason === null && !exchange.decoded.response?.error) {
+      connectionState.hole.to = response.first;
+      connectionState.hole = null;
     }
-    if (request.streamOffset < session.answeredOffset && !session.hasGap) model.connections.overtaken.push({ origin, correlationId });
-    session.answeredOffset = request.streamOffset;
+    if (request.streamOffset < connectionState.answeredOffset && !connectionState.hasGap)
+      model.connections.overtaken.push({ origin, correlationId });
+    connectionState.answeredOffset = request.streamOffset;
     if (response.size >= LARGE_BYTES) {
       const { maxBytes = null } = (exchange.requestOutline ?? exchange.request ?? {}) as { maxBytes?: number | null };
       model.connections.closeTriggers.set(connection.stream, {
@@ -83,14 +84,21 @@ export const connections: Reader = {
     if (millis - allowedMillis >= LATE_MILLIS) model.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr, until });
   },
 
-  Produce({ origin, requestOutline: request, session, decoded }, model) {
+  Produce({ origin, requestOutline: request, connectionState, decoded }, model) {
     if (request?.acks !== 0) return;
     const topics = request.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
     const bytes = decoded.exchange.request.size;
-    const { unacknowledgedProduces: earlier, largestUnacknowledgedBytes: earlierBytes } = session;
-    model.connections.closeTriggers.set(session.connection.stream, { kind: 'acks-0', origin, topics, bytes, earlier, earlierBytes });
-    session.unacknowledgedProduces++;
-    session.largestUnacknowledgedBytes = Math.max(earlierBytes, bytes);
+    const { unacknowledgedProduces: earlier, largestUnacknowledgedBytes: earlierBytes } = connectionState;
+    model.connections.closeTriggers.set(connectionState.connection.stream, {
+      kind: 'acks-0',
+      origin,
+      topics,
+      bytes,
+      earlier,
+      earlierBytes,
+    });
+    connectionState.unacknowledgedProduces++;
+    connectionState.largestUnacknowledgedBytes = Math.max(earlierBytes, bytes);
   },
 
   watch(watched, model) {
@@ -105,16 +113,20 @@ export const connections: Reader = {
   },
 };
 
-function openHole(session: Session, { connections: { holes } }: Model): void {
-  session.hole ??= holes.open(session.connection.client, session.server, session.answeredAt ?? session.connection.opened ?? null);
+function openHole(connectionState: ConnectionState, { connections: { holes } }: Model): void {
+  connectionState.hole ??= holes.open(
+    connectionState.connection.client,
+    connectionState.server,
+    connectionState.answeredAt ?? connectionState.connection.opened ?? null,
+  );
 }
 
-function noteCoverage({ first, reason }: Call, session: Session, model: Model): void {
+function noteCoverage({ first, reason }: Call, connectionState: ConnectionState, model: Model): void {
   const spans = model.connections.captureSpans;
   const span = spans[first.capture];
   if (span === undefined) spans[first.capture] = { first, last: first };
   else if (first.number > span.last.number) span.last = first;
-  if (reason === 'no-server-packets') openHole(session, model);
+  if (reason === 'no-server-packets') openHole(connectionState, model);
 }
 
 function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
@@ -123,18 +135,19 @@ function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWa
   return { allowedMillis: allowedWaitMillis(apiKey, request), needsIsr: outline ? outline.acks === -1 : replicatedApis.has(apiKey) };
 }
 
-function noteUnanswered(call: Call, session: Session, model: Model): void {
+function noteUnanswered(call: Call, connectionState: ConnectionState, model: Model): void {
   const { apiKey, apiVersion, first, reason } = call;
-  const origin = session.origin(model.clients, call, first);
-  const { offer } = model.servers.ensure(session.server);
+  const origin = connectionState.origin(model.clients, call, first);
+  const { offer } = model.servers.ensure(connectionState.server);
   const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
   const isUnsupported = apiVersion < min || apiVersion > max;
   if (isUnsupported && isClosed(reason)) model.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
-  const { login, answeredAt, isUnnegotiated, unanswered: before } = session;
+  const { login, answeredAt, isUnnegotiated, unanswered: before } = connectionState;
   const isExpired = login !== null && elapsed(login.at, first) >= login.lifetimeMillis;
-  const isMissing = session.hasNoLogin && !session.isServed && !preLoginApis.has(apiKey);
-  const isLifetimeUnknown = session.usesSasl && session.isServed && !session.knowsLifetime && !session.hasGap;
-  session.unanswered = {
+  const isMissing = connectionState.hasNoLogin && !connectionState.isServed && !preLoginApis.has(apiKey);
+  const isLifetimeUnknown =
+    connectionState.usesSasl && connectionState.isServed && !connectionState.knowsLifetime && !connectionState.hasGap;
+  connectionState.unanswered = {
     origin,
     apiVersion,
     isEndedByClose: isClosed(reason),
@@ -147,5 +160,5 @@ function noteUnanswered(call: Call, session: Session, model: Model): void {
     behind: before?.behind ?? before,
     login: isExpired ? 'expired' : isMissing ? 'missing' : isLifetimeUnknown ? 'lifetime-unknown' : null,
   };
-  model.connections.unanswered.push(session.unanswered);
+  model.connections.unanswered.push(connectionState.unanswered);
 }

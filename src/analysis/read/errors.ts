@@ -119,7 +119,11 @@ function readErrors(
   }
 }
 
-function detailsOf({ origin: { apiKey }, request, decoded, session }: ReadExchange, code: number, isOfOnePart: boolean): ErrorDetails {
+function detailsOf(
+  { origin: { apiKey }, request, decoded, connectionState }: ReadExchange,
+  code: number,
+  isOfOnePart: boolean,
+): ErrorDetails {
   const {
     groupId,
     transactionalId,
@@ -139,9 +143,9 @@ function detailsOf({ origin: { apiKey }, request, decoded, session }: ReadExchan
         ? []
         : fieldValues(decoded.request, errorFacts(apiKey, code).fields, isOfOnePart ? 1 : LISTED_VALUES),
     login: mechanism === undefined ? decoded.sasl : { mechanism, user: null },
-    hasOtherNonce: session.hasOtherNonce,
+    hasOtherNonce: connectionState.hasOtherNonce,
     apiVersion: decoded.exchange.apiVersion,
-    software: session.software,
+    software: connectionState.software,
     // Before version 4 every request allows it.
     mayCreate: apiKey === METADATA && request !== null && allowAutoTopicCreation !== false,
   };

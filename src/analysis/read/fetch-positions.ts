@@ -8,16 +8,16 @@ export const READ_COMMITTED = 1;
 
 /** Reads the session of a Fetch. Returns the fetcher, or null for a follower and for an incomplete exchange. */
 export function readFetcher(
-  { origin, decoded, session, requestOutline: request, responseOutline }: ReadExchange<'Fetch'>,
+  { origin, decoded, connectionState, requestOutline: request, responseOutline }: ReadExchange<'Fetch'>,
   { fetchers }: Model,
   isConsumer: boolean,
 ): Fetcher | null {
   // A request without a response is reported late, and out of order.
   if (request === null || decoded.request?.error || !decoded.exchange.response?.last) return null;
   const response = decoded.response?.error ? null : responseOutline;
-  const { software } = session;
+  const { software } = connectionState;
   const { minBytes, maxWaitMs, sessionEpoch } = request;
-  const fetcher = fetchers.began(session.connection.stream, {
+  const fetcher = fetchers.began(connectionState.connection.stream, {
     origin,
     minBytes,
     maxWaitMs,

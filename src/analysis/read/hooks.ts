@@ -82,9 +82,9 @@ function readsByApi(readers: readonly Reader[]): Map<number, Read[]> {
  * those bytes, and act on the same fields (`RequestContext.parseRequest`).
  */
 function withoutMalformed(exchange: ReadExchange): ReadExchange {
-  const { origin, decoded, session } = exchange;
+  const { origin, decoded, connectionState } = exchange;
   const request = decoded.request?.error && isMalformed(decoded.request, decoded.exchange.request) ? null : decoded.request;
   const response = isMalformed(decoded.response, decoded.exchange.response) ? null : decoded.response;
   if (request === decoded.request && response === decoded.response) return exchange;
-  return new ReadExchange(origin, { ...decoded, request, response }, session);
+  return new ReadExchange(origin, { ...decoded, request, response }, connectionState);
 }

@@ -5,13 +5,13 @@ import type { ReadExchange, Reader } from './reader.ts';
 /** When each client connects, sends requests and disconnects. This reader creates the profiles, which `profileDetails` fills in. */
 export const lifeCycles = {
   every(exchange, model) {
-    const { origin, session } = exchange;
-    const connection = session.profiledOf(origin.client) ?? addConnection(exchange, model);
+    const { origin, connectionState } = exchange;
+    const connection = connectionState.profiledOf(origin.client) ?? addConnection(exchange, model);
     connection?.profile.lifeCycle.requested(origin);
   },
 
-  LeaveGroup({ origin, request, response, session }) {
-    if (request === null || response?.errorCode) session.profiledOf(origin.client)?.profile.lifeCycle.mayHaveLeft();
+  LeaveGroup({ origin, request, response, connectionState }) {
+    if (request === null || response?.errorCode) connectionState.profiledOf(origin.client)?.profile.lifeCycle.mayHaveLeft();
   },
 
   gap({ profiled }) {
@@ -24,11 +24,11 @@ export const lifeCycles = {
 } satisfies Reader;
 
 /** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
-function addConnection({ origin, session }: ReadExchange, model: Model): ProfiledConnection | null {
-  const connection = model.profiles.connected(origin, session.connection);
+function addConnection({ origin, connectionState }: ReadExchange, model: Model): ProfiledConnection | null {
+  const connection = model.profiles.connected(origin, connectionState.connection);
   if (connection === null) return null;
-  const [earlier] = session.profiled.values();
+  const [earlier] = connectionState.profiled.values();
   if (earlier !== undefined) earlier.profile.sharesConnections = true;
-  session.profiled.set(origin.client, connection);
+  connectionState.profiled.set(origin.client, connection);
   return connection;
 }

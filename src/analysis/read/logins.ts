@@ -4,18 +4,18 @@ import type { Reader } from './reader.ts';
 /** Reads the client software of each connection, whether it uses SASL, and how long its login lasts. */
 export const logins: Reader = {
   readsMalformed: true,
-  ApiVersions({ request, session }) {
+  ApiVersions({ request, connectionState }) {
     const { clientSoftwareName: name, clientSoftwareVersion: version } = request ?? {};
-    if (name !== undefined && version !== undefined) session.software = { name, version };
+    if (name !== undefined && version !== undefined) connectionState.software = { name, version };
   },
-  SaslHandshake({ decoded: { request, response }, session }) {
-    if (request !== null) session.handshake(handshakeMechanism(request, response));
+  SaslHandshake({ decoded: { request, response }, connectionState }) {
+    if (request !== null) connectionState.handshake(handshakeMechanism(request, response));
   },
-  SaslAuthenticate({ origin, response, session }) {
+  SaslAuthenticate({ origin, response, connectionState }) {
     const lifetimeMillis = response?.sessionLifetimeMs ?? 0;
-    if (response?.errorCode === 0) session.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
-    session.usesSasl = true;
-    session.knowsLifetime ||= response?.sessionLifetimeMs !== undefined;
+    if (response?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
+    connectionState.usesSasl = true;
+    connectionState.knowsLifetime ||= response?.sessionLifetimeMs !== undefined;
   },
 };
 
@@ -23,12 +23,12 @@ export const logins: Reader = {
  * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the reader of errors.
  */
 export const loginOutcomes: Reader = {
-  SaslAuthenticate({ origin, request, response, decoded, session }, model) {
+  SaslAuthenticate({ origin, request, response, decoded, connectionState }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
     const repeated = request && scramNonce(mechanism, request.authBytes);
-    session.hasOtherNonce = repeated !== null && session.scramNonce !== null && repeated !== session.scramNonce;
-    session.scramNonce = response && scramNonce(mechanism, response.authBytes);
+    connectionState.hasOtherNonce = repeated !== null && connectionState.scramNonce !== null && repeated !== connectionState.scramNonce;
+    connectionState.scramNonce = response && scramNonce(mechanism, response.authBytes);
     if (response?.errorCode === 0 && isLastToken(mechanism, response.authBytes))
-      model.logins.accepted(origin, user, mechanism, session.software);
+      model.logins.accepted(origin, user, mechanism, connectionState.software);
   },
 };

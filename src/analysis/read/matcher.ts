@@ -4,9 +4,9 @@ import type { Call, Exchange } from '../../pipeline/kafka/exchange.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { SIZE_PREFIX_BYTES } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
+import type { ConnectionState } from './connection-state.ts';
 import { Hooks } from './hooks.ts';
 import type { ReadExchange, Reader } from './reader.ts';
-import type { Session } from './session.ts';
 
 /** The readers of each of a scope's filtered counts. */
 export type CountReaders = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Reader[] };
@@ -42,9 +42,9 @@ export class Matcher {
     return true;
   }
 
-  /** Call this after the model's readers, which may have added to the session. */
-  countCall(call: Call, session: Session): void {
-    if (this.#filter?.isHeadOnly) this.#count(call, session);
+  /** Call this after the model's readers, which may have added to the connection's state. */
+  countCall(call: Call, connectionState: ConnectionState): void {
+    if (this.#filter?.isHeadOnly) this.#count(call, connectionState);
   }
 
   /**
@@ -63,13 +63,13 @@ export class Matcher {
 
   /** Call this after the model has read the exchange. */
   countExchange(exchange: ReadExchange, isChosen: boolean): void {
-    const { decoded, origin, session } = exchange;
+    const { decoded, origin, connectionState } = exchange;
     const filter = this.#filter;
     if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(origin.first, null)) this.#offsets.exchange(exchange);
     if (!isChosen || filter === null) return;
     this.#volumes.exchange(exchange);
     if (filter !== this.#scope.exchanges && filter.apply(decoded) === null) return;
-    if (!filter.isHeadOnly) this.#count(callOf(decoded.exchange), session);
+    if (!filter.isHeadOnly) this.#count(callOf(decoded.exchange), connectionState);
     this.#requests.exchange(exchange);
     if (filter.choosesRows && exchange.requestOutline === null)
       this.#scope.matches.namingPackets.add(origin.first).add(decoded.exchange.response?.first ?? origin.first);
@@ -79,14 +79,14 @@ export class Matcher {
   /**
    * Runs the `request` hooks together with the `call` hooks, because whether a request matches is known only once its response has arrived.
    */
-  #count(call: Call, session: Session): void {
+  #count(call: Call, connectionState: ConnectionState): void {
     const { apiKey, clientId, first, connection } = call;
     const { model, filteredCounts } = this.#scope;
     const { clients, servers, duplicateConnections } = this.#scope.matches;
-    for (const read of this.#requests.request) read(apiKey, clientId, first, session, model, filteredCounts.requests);
-    for (const read of this.#requests.call) read(call, session, model, filteredCounts.requests);
-    clients.ensure(session.client(model.clients, clientId), present);
-    servers.ensure(session.server, present);
+    for (const read of this.#requests.request) read(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
+    for (const read of this.#requests.call) read(call, connectionState, model, filteredCounts.requests);
+    clients.ensure(connectionState.client(model.clients, clientId), present);
+    servers.ensure(connectionState.server, present);
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);
   }
 

@@ -12,12 +12,12 @@ import { apiSet } from '../../protocol/schema/api-set.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import { offers } from './bootstraps.ts';
+import { ConnectionStates } from './connection-state.ts';
 import { Hooks } from './hooks.ts';
 import { logins } from './logins.ts';
 import { type CountReaders, Matcher } from './matcher.ts';
 import { names } from './metadata.ts';
 import { ReadExchange, type Reader } from './reader.ts';
-import { Sessions } from './session.ts';
 
 /** Passes the traffic of a dissection to readers, which build a {@link Model} from it. */
 export class ModelBuilder implements TrafficObserver {
@@ -30,7 +30,7 @@ export class ModelBuilder implements TrafficObserver {
   readonly watchConnections?: (watched: WatchedConnections) => void;
   readonly #scope: Scope;
   readonly #model: Model;
-  readonly #sessions: Sessions;
+  readonly #connectionStates: ConnectionStates;
   readonly #readers: readonly Reader[];
   readonly #hooks: Hooks;
   /**
@@ -44,7 +44,7 @@ export class ModelBuilder implements TrafficObserver {
   constructor(readers: readonly Reader[], scope: Scope, filteredCounts: CountReaders = {}) {
     this.#scope = scope;
     this.#model = scope.model;
-    this.#sessions = new Sessions(this.#model.directory);
+    this.#connectionStates = new ConnectionStates(this.#model.directory);
     this.#readers = [logins, names, ...readers];
     this.#hooks = new Hooks(this.#readers, this.#model);
     this.#duplicateHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#model) : this.#hooks;
@@ -85,28 +85,28 @@ export class ModelBuilder implements TrafficObserver {
   }
 
   request(connection: KafkaConnection, { apiKey, clientId }: RequestHead, first: PacketPosition): void {
-    const session = this.#sessions.of(connection);
-    if (!session.hasRequest && !connection.fromStart) this.#model.connections.withoutBeginning++;
-    session.hasRequest = true;
-    session.clientId = clientId;
+    const connectionState = this.#connectionStates.of(connection);
+    if (!connectionState.hasRequest && !connection.fromStart) this.#model.connections.withoutBeginning++;
+    connectionState.hasRequest = true;
+    connectionState.clientId = clientId;
     const reads = this.#hooksOf(connection).request;
-    for (let i = 0; i < reads.length; i++) reads[i]?.(apiKey, clientId, first, session, this.#model);
+    for (let i = 0; i < reads.length; i++) reads[i]?.(apiKey, clientId, first, connectionState, this.#model);
   }
 
   call(call: Call): void {
-    const session = this.#sessions.of(call.connection);
+    const connectionState = this.#connectionStates.of(call.connection);
     const isChosen = this.#matcher?.chooseCall(call);
     const reads = this.#hooksOf(call.connection).call;
-    for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#model);
-    if (isChosen) this.#matcher?.countCall(call, session);
+    for (let i = 0; i < reads.length; i++) reads[i]?.(call, connectionState, this.#model);
+    if (isChosen) this.#matcher?.countCall(call, connectionState);
   }
 
   exchange(decoded: DecodedExchange): void {
     decoded.context?.topics.shareWith(this.#model.topics);
     const { connection, request } = decoded.exchange;
-    const session = this.#sessions.of(connection);
-    const origin = session.origin(this.#model.clients, decoded.exchange, request.first);
-    const exchange = new ReadExchange(origin, decoded, session);
+    const connectionState = this.#connectionStates.of(connection);
+    const origin = connectionState.origin(this.#model.clients, decoded.exchange, request.first);
+    const exchange = new ReadExchange(origin, decoded, connectionState);
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
     this.#matcher?.countExchange(exchange, isChosen);
@@ -118,25 +118,25 @@ export class ModelBuilder implements TrafficObserver {
 
   forwardedVersions(decoded: DecodedExchange): void {
     const { connection, request } = decoded.exchange;
-    const session = this.#sessions.of(connection);
-    const origin = session.origin(this.#model.clients, decoded.exchange, request.first);
-    if (this.#readers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, session), this.#model);
+    const connectionState = this.#connectionStates.of(connection);
+    const origin = connectionState.origin(this.#model.clients, decoded.exchange, request.first);
+    if (this.#readers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, connectionState), this.#model);
   }
 
   gap(connection: KafkaConnection): void {
-    const session = this.#sessions.of(connection);
-    session.gap();
-    for (const reader of this.#readers) reader.gap?.(session, this.#model);
+    const connectionState = this.#connectionStates.of(connection);
+    connectionState.gap();
+    for (const reader of this.#readers) reader.gap?.(connectionState, this.#model);
   }
 
   closed(connection: KafkaConnection, closing: Closing): void {
-    for (const reader of this.#readers) reader.closed?.(connection, closing, this.#sessions.of(connection), this.#model);
+    for (const reader of this.#readers) reader.closed?.(connection, closing, this.#connectionStates.of(connection), this.#model);
   }
 
   token(connection: KafkaConnection, bytes: Uint8Array, start: number, end: number, first: PacketPosition): void {
-    const session = this.#sessions.of(connection);
-    if (!session.bareToken(Buffer.from(bytes.subarray(start, end)))) return;
-    for (const reader of this.#readers) reader.secretToken?.(first, session, this.#model);
+    const connectionState = this.#connectionStates.of(connection);
+    if (!connectionState.bareToken(Buffer.from(bytes.subarray(start, end)))) return;
+    for (const reader of this.#readers) reader.secretToken?.(first, connectionState, this.#model);
   }
 
   notKafka(connection: KafkaConnection, protocol: string, _detail: string, at: PacketPosition): void {

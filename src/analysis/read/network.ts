@@ -7,17 +7,18 @@ const SLOW_MILLIS = 30;
 
 /** Which clients use each connection and path, and how long their Produce took. */
 export const pathUses: Reader = {
-  call(call, session, { network, clients, connections }) {
+  call(call, connectionState, { network, clients, connections }) {
     const { connection, apiKey, first, response } = call;
-    if (session.use === null) {
-      session.use = network.opened(connection.stream, session.origin(clients, call, first));
-      session.transitTime = connections.watched.transitTime(connection.client, connection.server);
+    if (connectionState.use === null) {
+      connectionState.use = network.opened(connection.stream, connectionState.origin(clients, call, first));
+      connectionState.transitTime = connections.watched.transitTime(connection.client, connection.server);
     }
-    const { use } = session;
+    const { use } = connectionState;
     if (apiKey !== PRODUCE) return;
     use.produces++;
     const millis = elapsed(first, response?.last ?? response?.first ?? first);
-    if (millis >= SLOW_MILLIS && use.path.isAmongSlowest(millis)) use.path.addSlowProduce(session.origin(clients, call, first), millis);
+    if (millis >= SLOW_MILLIS && use.path.isAmongSlowest(millis))
+      use.path.addSlowProduce(connectionState.origin(clients, call, first), millis);
   },
 
   tls({ stream, alert }, { network }) {

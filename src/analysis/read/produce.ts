@@ -13,14 +13,14 @@ const TRANSACTIONS_V2 = 12;
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
 export const produces: Reader = {
   Produce: (exchange, model, counts, others) => readProduce(exchange, model, true, counts, others),
-  closed: (connection, closing, _session, { losses }) => losses.closed(connection, closing),
+  closed: (connection, closing, _connectionState, { losses }) => losses.closed(connection, closing),
 };
 
 /** Reads the delays, skewed timestamps and duplicates of producers, from the partitions that {@link produces} passes on. */
 export const producerBatches: Reader = {
   partitions: {
-    produced(event, { session, responseOutline }, { producers }) {
-      producers.sent(session.connection.stream, event, responseOutline?.throttleTimeMs);
+    produced(event, { connectionState, responseOutline }, { producers }) {
+      producers.sent(connectionState.connection.stream, event, responseOutline?.throttleTimeMs);
     },
   },
 };
@@ -33,13 +33,13 @@ export function readProduce(
   counts: CountingStores = model,
   others?: PartitionReader,
 ): void {
-  const { origin, decoded, session, requestOutline: request, responseOutline: response } = exchange;
+  const { origin, decoded, connectionState, requestOutline: request, responseOutline: response } = exchange;
   const { topics, transactions } = model;
   const { traffic, errors } = counts;
   if (request === null || request.acks === null) return;
   const { acks, transactionalId } = request;
   const results = response && resultsOf(response);
-  const connection = withVolumes && counts === model ? model.losses.requested(session.connection, origin) : null;
+  const connection = withVolumes && counts === model ? model.losses.requested(connectionState.connection, origin) : null;
   for (let i = 0; i < request.topics.length; i++) {
     const sent = request.topics[i] as TopicOutline;
     const { topic, isId } = sent;

@@ -21,20 +21,20 @@ type Settings = { readonly [Key in SettingKey]?: string | number | null | undefi
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
 export const profileDetails = {
-  every({ origin, decoded, session }, model) {
-    const connection = session.profiledOf(origin.client);
+  every({ origin, decoded, connectionState }, model) {
+    const connection = connectionState.profiledOf(origin.client);
     if (connection === undefined) return;
     const { profile } = connection;
     const { apiKey } = origin;
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
     if (decoded.response?.hasErrorCode === false) model.profiles.served(connection, origin, decoded.exchange.apiVersion);
     // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
-    const known = session.isServed || session.usesSasl ? (session.connection.principal ?? null) : null;
-    if (known === connection.principal && session.software === connection.software) return;
+    const known = connectionState.isServed || connectionState.usesSasl ? (connectionState.connection.principal ?? null) : null;
+    if (known === connection.principal && connectionState.software === connection.software) return;
     connection.principal = known;
-    connection.software = session.software;
-    profile.hasLoggedIn ||= session.usesSasl && known !== null;
-    model.profiles.identified(profile, known, session.software);
+    connection.software = connectionState.software;
+    profile.hasLoggedIn ||= connectionState.usesSasl && known !== null;
+    model.profiles.identified(profile, known, connectionState.software);
   },
 
   gap({ profiled }) {
@@ -95,9 +95,9 @@ export const profiles: Reader = {
     lifeCycles.every(exchange, model);
     profileDetails.every(exchange, model);
   },
-  gap(session) {
-    lifeCycles.gap(session);
-    profileDetails.gap(session);
+  gap(connectionState) {
+    lifeCycles.gap(connectionState);
+    profileDetails.gap(connectionState);
   },
 };
 
@@ -106,7 +106,7 @@ function ofProfiled<Name extends Api>(
   read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, model: Model) => void,
 ): Read<Name> {
   return (exchange, model) => {
-    const connection = exchange.session.profiledOf(exchange.origin.client);
+    const connection = exchange.connectionState.profiledOf(exchange.origin.client);
     if (connection !== undefined) read(exchange, connection, model);
   };
 }
@@ -141,7 +141,7 @@ function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConn
 }
 
 function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnection, model: Model): void {
-  const { origin, decoded, session, requestOutline: request } = exchange;
+  const { origin, decoded, connectionState, requestOutline: request } = exchange;
   if (request === null || decoded.request?.error || decoded.isOfMetadataLog || (request.replicaId ?? -1) >= 0) return;
   // The Java client closes its fetch session with a request that names no partition.
   if (request.sessionId !== 0 && request.sessionEpoch === -1 && request.topics.length === 0) return;
@@ -157,7 +157,7 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
     connection.fetchMinBytes = minBytes;
     connection.fetchMaxWaitMs = maxWaitMs;
   }
-  const fetcher = model.fetchers.of(session.connection.stream);
+  const fetcher = model.fetchers.of(connectionState.connection.stream);
   const { hasRecords = false, hasBacklog = false } = fetcher?.latest.origin === origin ? fetcher : {};
   // If more records were available than the response holds, the broker had nothing to wait for.
   const millis = addTime(exchange, profile, connection.fetches, hasBacklog || minBytes <= 0 ? 0 : maxWaitMs);
@@ -181,7 +181,7 @@ function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, m
 
 /** Adds the times of an exchange to the profile. Returns how many milliseconds the broker held the request; 0 without a response. */
 function addTime(exchange: ReadExchange, profile: Profile, connection: ConnectionTimer, allowedMillis: number): number {
-  const { origin, decoded, session, requestOutline, responseOutline } = exchange;
+  const { origin, decoded, connectionState, requestOutline, responseOutline } = exchange;
   const { request, response, waited } = decoded.exchange;
   if (request.last === null || (!response?.last && requestOutline?.acks !== 0)) {
     connection.interrupted();
@@ -193,7 +193,8 @@ function addTime(exchange: ReadExchange, profile: Profile, connection: Connectio
     sent: request.last,
     responded: response?.first ?? null,
     allowedMillis: allowedMillis + (isBehindFetch ? waited.nanos / 1e6 : 0),
-    roundTripMillis: session.transitTime === null ? 0 : session.transitTime.betweenTapsMillis + session.transitTime.toServerMillis,
+    roundTripMillis:
+      connectionState.transitTime === null ? 0 : connectionState.transitTime.betweenTapsMillis + connectionState.transitTime.toServerMillis,
     throttleMillis: responseOutline?.throttleTimeMs ?? 0,
   });
 }

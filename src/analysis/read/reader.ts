@@ -13,8 +13,8 @@ import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../protocol/schema/api-keys.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
+import type { ConnectionState } from './connection-state.ts';
 import type { FetchedPartition, ProducedPartition, RequestedPartition } from './partitions.ts';
-import type { Session } from './session.ts';
 
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
@@ -24,18 +24,18 @@ export class ReadExchange<Name extends Api = Api> {
   // Only declared: field initializers would cost a call for each exchange.
   declare readonly origin: Origin;
   declare readonly decoded: DecodedExchange;
-  declare readonly session: Session;
+  declare readonly connectionState: ConnectionState;
   /** Set for Produce, Fetch and ShareFetch, even if the message is truncated; otherwise null. */
   declare readonly requestOutline: Outline | null;
   declare readonly responseOutline: Outline | null;
   declare private readonly messages: Messages;
 
-  constructor(origin: Origin, decoded: DecodedExchange, session: Session, messages: Messages = decoded) {
+  constructor(origin: Origin, decoded: DecodedExchange, connectionState: ConnectionState, messages: Messages = decoded) {
     const { apiKey } = origin;
     const hasOutlines = apiKey === FETCH || apiKey === PRODUCE || apiKey === SHARE_FETCH;
     this.origin = origin;
     this.decoded = decoded;
-    this.session = session;
+    this.connectionState = connectionState;
     this.requestOutline = hasOutlines && messages.request !== null ? outlineOf(messages.request) : null;
     this.responseOutline = hasOutlines && messages.response !== null ? outlineOf(messages.response) : null;
     this.messages = messages;
@@ -97,20 +97,20 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
     apiKey: number,
     clientId: Uint8Array | null,
     first: PacketPosition,
-    session: Session,
+    connectionState: ConnectionState,
     model: Model,
     counts?: CountingStores,
   ) => void;
   /**
    * Called when a request gets its response or is declared unanswered, even if it can't be decoded. Comes before the request's exchange.
    */
-  readonly call?: (call: Call, session: Session, model: Model, counts?: CountingStores) => void;
+  readonly call?: (call: Call, connectionState: ConnectionState, model: Model, counts?: CountingStores) => void;
   /** Bytes of a connection are missing. */
-  readonly gap?: (session: Session, model: Model) => void;
+  readonly gap?: (connectionState: ConnectionState, model: Model) => void;
   /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */
-  readonly secretToken?: (first: PacketPosition, session: Session, model: Model) => void;
+  readonly secretToken?: (first: PacketPosition, connectionState: ConnectionState, model: Model) => void;
   readonly notKafka?: (connection: KafkaConnection, protocol: NotKafkaRow['protocol'], at: PacketPosition, model: Model) => void;
-  readonly closed?: (connection: KafkaConnection, closing: Closing, session: Session, model: Model) => void;
+  readonly closed?: (connection: KafkaConnection, closing: Closing, connectionState: ConnectionState, model: Model) => void;
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
   readonly watch?: (watched: WatchedConnections, model: Model) => void;
@@ -125,13 +125,13 @@ export function readOf(reader: Reader, apiKey: number): Read | undefined {
 
 /** Lets a reader read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
 export function forwardedTo(reader: Reader): Read<'Envelope'> {
-  return ({ origin, decoded, session }, model) => {
+  return ({ origin, decoded, connectionState }, model) => {
     const { forwarded } = decoded;
     const read = forwarded && readOf(reader, forwarded.apiKey);
     if (!read) return;
     const { apiKey, clientId, clientAddress, principal } = forwarded;
     const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
     const client = model.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
-    read(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, session, forwarded), model);
+    read(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, connectionState, forwarded), model);
   };
 }

@@ -5,45 +5,51 @@ import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-k
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import { countCall, versionKey } from '../model/requests.ts';
+import type { ConnectionState } from './connection-state.ts';
 import type { Reader } from './reader.ts';
-import type { Session } from './session.ts';
 
 /** Counts requests, their bytes and their times. */
 export const requests: Reader = {
   readsMalformed: true,
-  request(apiKey, clientId, first, session, model, counts = model) {
+  request(apiKey, clientId, first, connectionState, model, counts = model) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId), session.server);
+    const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId), connectionState.server);
     client.busiest.add(first);
     if (client.last === null || isLater(first, client.last)) client.last = copyPosition(first);
     if (client.first === null || isLater(client.first, first)) client.first = copyPosition(first);
-    session.configClients ??= new WeakSet();
-    if (!session.configClients.has(client)) client.connections++;
-    session.configClients.add(client);
+    connectionState.configClients ??= new WeakSet();
+    if (!connectionState.configClients.has(client)) client.connections++;
+    connectionState.configClients.add(client);
   },
 
-  call(call, session, model, counts = model) {
+  call(call, connectionState, model, counts = model) {
     const { apiKey, apiVersion, connection, last, response, waited } = call;
     const api = counts.requests.ofApi(apiKey);
     api.count(call);
-    const load = counts.requests.ofClient(session.client(model.clients, call.clientId));
+    const load = counts.requests.ofClient(connectionState.client(model.clients, call.clientId));
     load.count(call);
-    session.firstRequest ??= call.first;
-    if (connection.fromStart && session.firstRequest === call.first) load.newConnections++;
+    connectionState.firstRequest ??= call.first;
+    if (connection.fromStart && connectionState.firstRequest === call.first) load.newConnections++;
     if (api.times !== null && response !== null) {
       const nanos = last === null ? Number.NaN : nanosBetween(last, response.first);
-      const betweenTaps = session.transitTime?.betweenTapsMillis ?? 0;
+      const betweenTaps = connectionState.transitTime?.betweenTapsMillis ?? 0;
       api.times.broker.record(brokerNanos(nanos, waited?.nanos ?? 0, betweenTaps));
-      api.times.atBroker.record(brokerNanos(nanos, waited?.nanos ?? 0, betweenTaps + (session.transitTime?.toServerMillis ?? 0)));
+      api.times.atBroker.record(brokerNanos(nanos, waited?.nanos ?? 0, betweenTaps + (connectionState.transitTime?.toServerMillis ?? 0)));
       if (last !== null && response.last !== null) api.times.latency.record(nanosBetween(last, response.last));
       if (response.last !== null) api.times.transfer.record(nanosBetween(response.first, response.last));
     }
-    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, model, counts);
+    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, connectionState, model, counts);
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId), session.server);
+    const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId), connectionState.server);
     countCall(client, call);
     client.versions[apiVersion] = (client.versions[apiVersion] ?? 0) + 1;
-    counts.requests.identify(client, session.server, session.clientHost, connection.principal ?? null, session.software);
+    counts.requests.identify(
+      client,
+      connectionState.server,
+      connectionState.clientHost,
+      connection.principal ?? null,
+      connectionState.software,
+    );
   },
 
   DescribeConfigs({ origin, request }, model, counts = model) {
@@ -65,12 +71,12 @@ function brokerNanos(nanos: number, waitedNanos: number, travelMillis: number): 
   return nanos - Math.max(waitedNanos, Math.min(nanos, travelMillis * 1e6));
 }
 
-function countOldVersion(call: Call, session: Session, model: Model, counts: CountingStores): void {
+function countOldVersion(call: Call, connectionState: ConnectionState, model: Model, counts: CountingStores): void {
   const { apiKey, apiVersion } = call;
   // A client that chose the broker's highest version will choose a higher one with a newer broker. Produce is an exception, because Kafka 4
   // lists versions of Produce that it rejects (KIP-896).
-  if (apiKey !== PRODUCE && model.servers.of(session.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
-  const origin = session.origin(model.clients, call, call.first);
+  if (apiKey !== PRODUCE && model.servers.of(connectionState.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
+  const origin = connectionState.origin(model.clients, call, call.first);
   const old = counts.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
   old.requests++;
   if (call.response !== null) old.answered++;

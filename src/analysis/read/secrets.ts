@@ -10,9 +10,13 @@ import type { Reader } from './reader.ts';
 
 /** Passwords and bearer tokens of logins in plaintext. */
 export const exposedLogins: Reader = {
-  SaslAuthenticate({ origin, decoded, session }, { connections }) {
+  SaslAuthenticate({ origin, decoded, connectionState }, { connections }) {
     const token = decoded.request && saslBytes(decoded.request);
-    if (session.connection.tls !== undefined || token === null || !readSaslToken(decoded.sasl?.mechanism ?? null, token).exposesSecret)
+    if (
+      connectionState.connection.tls !== undefined ||
+      token === null ||
+      !readSaslToken(decoded.sasl?.mechanism ?? null, token).exposesSecret
+    )
       return;
     connections.exposures.push({
       first: origin.first,
@@ -23,11 +27,11 @@ export const exposedLogins: Reader = {
       sender: origin,
     });
   },
-  secretToken(first, session, { clients, connections }) {
-    if (session.connection.tls !== undefined) return;
-    const client = session.client(clients, session.clientId);
+  secretToken(first, connectionState, { clients, connections }) {
+    if (connectionState.connection.tls !== undefined) return;
+    const client = connectionState.client(clients, connectionState.clientId);
     // The login completes later, and the connection then has its principal.
-    const sender = session.connection;
+    const sender = connectionState.connection;
     connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, client, sender });
   },
 };

@@ -2,8 +2,8 @@ import type { Origin } from '../../origin/origin.ts';
 import { FINAL_EPOCH, type ShareRequest, shareTransfersOf } from '../../protocol/decode/shares.ts';
 import { secondsOf } from '../model/series.ts';
 import type { ShareSession } from '../model/share-partitions.ts';
+import type { ConnectionState } from './connection-state.ts';
 import type { Read, Reader } from './reader.ts';
-import type { Session } from './session.ts';
 
 /** `RecordState.ARCHIVED` */
 const ARCHIVED = 4;
@@ -11,20 +11,17 @@ const ARCHIVED = 4;
 const NEW_GROUP_EPOCH = 2;
 
 /** The share session on each connection, and the epoch that its next request must have. */
-const openSessions = new WeakMap<Session, ShareSession & { nextEpoch: number }>();
+const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: number }>();
 
-const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = (
-  { origin, request, response, session: connection },
-  { sharePartitions },
-) => {
-  if (!request?.groupId) return endSession(connection);
+const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response, connectionState }, { sharePartitions }) => {
+  if (!request?.groupId) return endSession(connectionState);
   const { groupId: group } = request;
-  const session = sessionOf(connection, request, origin);
+  const session = sessionOf(connectionState, request, origin);
   const lockMillis = response?.acquisitionLockTimeoutMs || Number.NaN;
   for (const transfer of shareTransfersOf(request, response))
     sharePartitions.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer, session, lockMillis);
-  if (response?.errorCode !== 0) endSession(connection);
-  else if (request.shareSessionEpoch === FINAL_EPOCH) endSession(connection, true);
+  if (response?.errorCode !== 0) endSession(connectionState);
+  else if (request.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, true);
 };
 
 /** Where share groups began, and what became of the records that their members acquired. Only rules need this. */
@@ -54,16 +51,16 @@ export const sharePartitions: Reader = {
       }
     }
   },
-  gap: (connection) => endSession(connection),
+  gap: (connectionState) => endSession(connectionState),
   // The broker releases a member's records when its connection closes (`ShareSessionCache.java`).
-  closed: (_, { at, by }, connection) => endSession(connection, by === 'client', secondsOf(at)),
+  closed: (_, { at, by }, connectionState) => endSession(connectionState, by === 'client', secondsOf(at)),
 };
 
 /** A request with an unexpected epoch begins a new session, or follows requests that the capture lacks. */
-function sessionOf(connection: Session, { memberId, shareSessionEpoch: epoch }: ShareRequest, origin: Origin): ShareSession {
-  const known = openSessions.get(connection);
-  if (known?.memberId !== memberId || (epoch !== known.nextEpoch && epoch !== FINAL_EPOCH)) endSession(connection);
-  const session = openSessions.get(connection) ?? {
+function sessionOf(connectionState: ConnectionState, { memberId, shareSessionEpoch: epoch }: ShareRequest, origin: Origin): ShareSession {
+  const known = openSessions.get(connectionState);
+  if (known?.memberId !== memberId || (epoch !== known.nextEpoch && epoch !== FINAL_EPOCH)) endSession(connectionState);
+  const session = openSessions.get(connectionState) ?? {
     memberId,
     latest: origin,
     knownUntil: Number.POSITIVE_INFINITY,
@@ -72,15 +69,15 @@ function sessionOf(connection: Session, { memberId, shareSessionEpoch: epoch }: 
   };
   session.latest = origin;
   session.nextEpoch = epoch + 1;
-  openSessions.set(connection, session);
+  openSessions.set(connectionState, session);
   return session;
 }
 
 /** Without a time, the session is known only until its latest request. */
-function endSession(connection: Session, isByMember = false, time?: number): void {
-  const session = openSessions.get(connection);
+function endSession(connectionState: ConnectionState, isByMember = false, time?: number): void {
+  const session = openSessions.get(connectionState);
   if (session === undefined) return;
   session.knownUntil = time ?? secondsOf(session.latest.first);
   session.isClosed = isByMember;
-  openSessions.delete(connection);
+  openSessions.delete(connectionState);
 }

@@ -12,8 +12,8 @@ import { transactions } from './transactions.ts';
 export function stepReader(tracer: Tracer): Reader {
   return {
     every: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange.origin, transactions.abortedAt(exchange.origin)),
-    call(call, session, { clients }) {
-      if (!apiNames.has(call.apiKey)) tracer.unknown(call, session.origin(clients, call, call.first));
+    call(call, connectionState, { clients }) {
+      if (!apiNames.has(call.apiKey)) tracer.unknown(call, connectionState.origin(clients, call, call.first));
     },
     gap: ({ connection }) => tracer.gap(connection),
     closed: (connection, closing) => tracer.closed(connection, closing),

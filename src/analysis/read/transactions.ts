@@ -45,7 +45,7 @@ export const transactions: Reader = {
     for (const { producerId, producerEpoch, transactionResult } of request?.markers ?? [])
       model.transactions.markerWritten(origin, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
   },
-  gap: (session, model) => model.transactions.gap(session.connection.stream),
+  gap: (connectionState, model) => model.transactions.gap(connectionState.connection.stream),
 };
 
 function readAdded<Name extends Api>(
@@ -64,7 +64,7 @@ function readAdded<Name extends Api>(
 function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
   const error = errorOf(exchange);
   if (error !== null)
-    model.transactions.coordinated(exchange.origin, transactionalId, exchange.session.connection.stream, !redirects.has(error));
+    model.transactions.coordinated(exchange.origin, transactionalId, exchange.connectionState.connection.stream, !redirects.has(error));
   return error;
 }
 

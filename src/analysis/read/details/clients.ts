@@ -6,9 +6,9 @@ import { ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { ConnectionState } from '../connection-state.ts';
 import { asksForAllTopics } from '../metadata.ts';
 import type { Reader } from '../reader.ts';
-import type { Session } from '../session.ts';
 
 /** What one connection has carried. */
 interface Use {
@@ -21,16 +21,16 @@ interface Use {
 /** Reads how the chosen clients use the brokers. */
 export function clientDetails({ behaviours }: Details, choice: SubjectChoice, scope: Scope): Reader {
   /** The response to the latest Fetch of a connection that the broker held. */
-  const heldUntil = new WeakMap<Session, PacketPosition>();
-  const uses = new WeakMap<Session, Use>();
+  const heldUntil = new WeakMap<ConnectionState, PacketPosition>();
+  const uses = new WeakMap<ConnectionState, Use>();
 
   function behaviourOf({ client, first }: Origin): ClientBehaviour | undefined {
     if (!choice.hasClient(client) || !scope.overlaps(first)) return undefined;
     return interned(behaviours, client, () => new ClientBehaviour());
   }
 
-  function used(behaviour: ClientBehaviour, session: Session, hasProduced: boolean, waitMillis: number): void {
-    const use = interned(uses, session, () => ({ hasProduced, waitMillis, isCounted: false }));
+  function used(behaviour: ClientBehaviour, connectionState: ConnectionState, hasProduced: boolean, waitMillis: number): void {
+    const use = interned(uses, connectionState, () => ({ hasProduced, waitMillis, isCounted: false }));
     use.hasProduced ||= hasProduced;
     use.waitMillis = Math.max(use.waitMillis, waitMillis);
     if (!use.hasProduced || use.waitMillis === 0) return;
@@ -49,8 +49,8 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
     Produce(exchange) {
       const behaviour = behaviourOf(exchange.origin);
       if (behaviour === undefined) return;
-      used(behaviour, exchange.session, true, 0);
-      const sinceFetch = elapsed(heldUntil.get(exchange.session) ?? null, exchange.origin.first);
+      used(behaviour, exchange.connectionState, true, 0);
+      const sinceFetch = elapsed(heldUntil.get(exchange.connectionState) ?? null, exchange.origin.first);
       if (sinceFetch < 0) behaviour.producesDuringFetch++;
       else if (sinceFetch <= RIGHT_AFTER_MILLIS) behaviour.producesAfterFetch++;
     },
@@ -61,12 +61,12 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
       },
     },
 
-    Fetch({ origin, session, requestOutline }) {
+    Fetch({ origin, connectionState, requestOutline }) {
       const behaviour = behaviourOf(origin);
       const waitMillis = Math.min(requestOutline?.maxWaitMs ?? 0, elapsed(origin.first, origin.last));
       if (behaviour === undefined || !(waitMillis > RIGHT_AFTER_MILLIS)) return;
-      used(behaviour, session, false, waitMillis);
-      heldUntil.set(session, origin.last);
+      used(behaviour, connectionState, false, waitMillis);
+      heldUntil.set(connectionState, origin.last);
     },
 
     Metadata(exchange) {

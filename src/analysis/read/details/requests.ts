@@ -5,19 +5,19 @@ import { type ApiUsage, ConnectionLog, type RequestLog } from '../../model/detai
 import { SIZE_PREFIX_BYTES } from '../../model/requests.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { ConnectionState } from '../connection-state.ts';
 import { GROUP_KEY } from '../errors.ts';
 import { asksForAllTopics } from '../metadata.ts';
 import type { Reader } from '../reader.ts';
-import type { Session } from '../session.ts';
 
 /** A cheaper replacement for {@link requestDetails}: counts the requests by client, server and API, and records nothing else. */
 export function requestCounts({ requests }: Details, _choice: SubjectChoice, scope: Scope): Reader {
-  const usagesBySession = new WeakMap<Session, (ApiUsage | undefined)[]>();
+  const usagesByConnection = new WeakMap<ConnectionState, (ApiUsage | undefined)[]>();
   return {
-    call(call, session, { clients }) {
-      const origin = session.origin(clients, call, call.first);
+    call(call, connectionState, { clients }) {
+      const origin = connectionState.origin(clients, call, call.first);
       if (!scope.overlaps(call.first)) return;
-      const usages = interned(usagesBySession, session, () => []);
+      const usages = interned(usagesByConnection, connectionState, () => []);
       cachedUsage(origin, usages, requests).requests++;
     },
   };
@@ -32,7 +32,7 @@ function cachedUsage(origin: Origin, byApiKey: (ApiUsage | undefined)[], request
 
 /** Counts the requests of each client, and notes what came before each error and each close. */
 export function requestDetails({ requests, topics, coordinators }: Details, choice: SubjectChoice, scope: Scope): Reader {
-  const logs = new WeakMap<Session, ConnectionLog>();
+  const logs = new WeakMap<ConnectionState, ConnectionLog>();
   /** The log of the latest call, which comes right before its exchange; null if that call isn't counted. */
   let current: ConnectionLog | null = null;
 
@@ -46,13 +46,13 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   return {
     readsMalformed: true,
 
-    call(call, session, { clients }) {
+    call(call, connectionState, { clients }) {
       const { first } = call;
-      const origin = session.origin(clients, call, first);
+      const origin = connectionState.origin(clients, call, first);
       current = null;
       if ((choice.isClient && !choice.hasClient(origin.client)) || !scope.overlaps(first)) return;
-      current = logs.get(session) ?? new ConnectionLog();
-      if (current.requests === 0) logs.set(session, current);
+      current = logs.get(connectionState) ?? new ConnectionLog();
+      if (current.requests === 0) logs.set(connectionState, current);
       const usage = cachedUsage(origin, current.usages, requests);
       usage.add(call);
       current.sent(call, usage, call.requestBytes - SIZE_PREFIX_BYTES);
@@ -71,8 +71,8 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
       request.usage.failedBytes += request.bytes;
     },
 
-    closed(_connection, closing, session) {
-      const log = logs.get(session);
+    closed(_connection, closing, connectionState) {
+      const log = logs.get(connectionState);
       const request = log?.requestAt(closing);
       if (log && request && scope.overlaps(closing.at))
         requests.closes.push({
@@ -80,7 +80,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
           origin: request.usage.origin,
           request,
           requests: log.requests,
-          isUnnegotiated: session.isUnnegotiated,
+          isUnnegotiated: connectionState.isUnnegotiated,
         });
     },
 

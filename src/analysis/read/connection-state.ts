@@ -17,7 +17,7 @@ import type { ConfigClient } from '../model/requests.ts';
 import type { ServerDirectory } from '../model/server-directory.ts';
 
 /** What is known about one connection and its client, such as its software and its latest response. */
-export class Session {
+export class ConnectionState {
   software: Software | null = null;
   /** The client id of the latest request. */
   clientId: Uint8Array | null = null;
@@ -127,27 +127,30 @@ export class Session {
   }
 }
 
-/** The sessions of all connections. A session is garbage-collected with its connection. */
-export class Sessions {
-  readonly #sessions = new WeakMap<KafkaConnection, Session>();
+/** The states of all connections. Each is garbage-collected with its connection. */
+export class ConnectionStates {
+  readonly #connectionStates = new WeakMap<KafkaConnection, ConnectionState>();
   #lastConnection: KafkaConnection | null = null;
-  #last: Session | null = null;
+  #last: ConnectionState | null = null;
   readonly #directory: ServerDirectory;
 
   constructor(directory: ServerDirectory) {
     this.#directory = directory;
   }
 
-  of(connection: KafkaConnection): Session {
+  of(connection: KafkaConnection): ConnectionState {
     // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only summary`).
     if (this.#last !== null && this.#lastConnection === connection) return this.#last;
-    let session = this.#sessions.get(connection);
-    if (session === undefined) {
-      session = new Session(connection, this.#directory.connected(connection.server, connection.stream, connection.serverName ?? null));
-      this.#sessions.set(connection, session);
+    let connectionState = this.#connectionStates.get(connection);
+    if (connectionState === undefined) {
+      connectionState = new ConnectionState(
+        connection,
+        this.#directory.connected(connection.server, connection.stream, connection.serverName ?? null),
+      );
+      this.#connectionStates.set(connection, connectionState);
     }
     this.#lastConnection = connection;
-    this.#last = session;
-    return session;
+    this.#last = connectionState;
+    return connectionState;
   }
 }

@@ -1,16 +1,19 @@
 import test from 'ava';
+import { ConnectionState } from '../../../src/analysis/read/connection-state.ts';
 import { ModelBuilder } from '../../../src/analysis/read/model-builder.ts';
-import { Session } from '../../../src/analysis/read/session.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Server } from '../../../src/origin/server.ts';
 import { captureOf, observe, saslAuthenticate, saslHandshake } from '../lab.ts';
 
-function session(): Session {
-  return new Session({ stream: 0, client: '10.0.0.9:40000', server: '10.0.0.1:9092', fromStart: true }, new Server('10.0.0.1:9092'));
+function newState(): ConnectionState {
+  return new ConnectionState(
+    { stream: 0, client: '10.0.0.9:40000', server: '10.0.0.1:9092', fromStart: true },
+    new Server('10.0.0.1:9092'),
+  );
 }
 
 test("only a login's first token without a header exposes a secret", (t) => {
-  const [client, plain] = [session(), Buffer.from('\0alice\0pass')];
+  const [client, plain] = [newState(), Buffer.from('\0alice\0pass')];
   client.handshake('PLAIN');
   t.deepEqual([client.bareToken(plain), client.bareToken(plain)], [true, false]);
 });
@@ -30,8 +33,8 @@ for (const [sessionLifetimeMs, errorCode, lifetimeMillis] of [
     const builder = new ModelBuilder(
       [
         {
-          every({ session }) {
-            told = session.login?.lifetimeMillis;
+          every({ connectionState }) {
+            told = connectionState.login?.lifetimeMillis;
           },
         },
       ],
