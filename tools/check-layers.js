@@ -20,7 +20,7 @@ const RECORDS = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
 const MODEL = [...RECORDS, ...FACTS, 'origin/', 'configs/', 'analysis/model/'];
 const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
 const FINDINGS = [...INFERENCE, 'analysis/findings/'];
-/** Only readers know the fields of messages. */
+/** Only handlers know the fields of messages. */
 const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
 /** Rules get brokers and hosts from entities/. They never import each other, and share code only within their subject. */
 const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers.ts', './shared/'];

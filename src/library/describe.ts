@@ -10,8 +10,8 @@ import { partitionDetails } from '../analysis/read/details/partitions.ts';
 import { recordDetails } from '../analysis/read/details/records.ts';
 import { replicaDetails } from '../analysis/read/details/replicas.ts';
 import { requestCounts, requestDetails } from '../analysis/read/details/requests.ts';
-import { allCountReaders } from '../analysis/read/filtered-counts.ts';
-import { allReaders } from '../analysis/read/index.ts';
+import { allCountHandlers } from '../analysis/read/filtered-counts.ts';
+import { allHandlers } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
 import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
@@ -78,7 +78,7 @@ export function describeAnswer(
   model.requests.timesApis = false;
   const details = new Details(model);
   const hasReplicas = choice.asksFor(TOPIC) || choice.asksFor(BROKER);
-  const readers = [
+  const handlers = [
     // Pages and the search for a subject need the details. Otherwise it is enough to know which clients and servers had requests.
     isForPages || choice.filter !== null ? requestDetails : requestCounts,
     nodeDetails,
@@ -88,8 +88,8 @@ export function describeAnswer(
     ...(choice.filter !== null ? [partitionDetails, fetchDetails] : []),
     ...(isForPages && choice.asksFor(GROUP) ? [memberDetails] : []),
     ...(isForPages && choice.asksFor(TOPIC) ? [recordDetails] : []),
-  ].map((readerOf) => readerOf(details, choice, scope));
-  const pass = analysisPass(scope, [...allReaders, ...readers], allCountReaders);
+  ].map((handlerOf) => handlerOf(details, choice, scope));
+  const pass = analysisPass(scope, [...allHandlers, ...handlers], allCountHandlers);
   const keys = Filter.of({ key });
   const query = { scope, details, showSecrets, packets: new PacketNames(captures), hasKey: keys && ((each: string) => keys.key(each)) };
   return {

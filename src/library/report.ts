@@ -6,12 +6,12 @@ import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
 import { Labels, type ShowMessage } from '../analysis/queries/overview/labels.ts';
 import { overviewOf } from '../analysis/queries/overview/overview.ts';
 import { subjectPages } from '../analysis/queries/overview/subject-pages.ts';
-import { activityReader } from '../analysis/read/activity.ts';
-import { everySubjectReaders } from '../analysis/read/details/every-subject.ts';
-import { allCountReaders } from '../analysis/read/filtered-counts.ts';
-import { allReaders } from '../analysis/read/index.ts';
-import type { Reader } from '../analysis/read/reader.ts';
-import { stepReader } from '../analysis/read/steps.ts';
+import { activityHandler } from '../analysis/read/activity.ts';
+import { everySubjectHandlers } from '../analysis/read/details/every-subject.ts';
+import { allCountHandlers } from '../analysis/read/filtered-counts.ts';
+import type { Handler } from '../analysis/read/handler.ts';
+import { allHandlers } from '../analysis/read/index.ts';
+import { stepHandler } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { pageSteps } from '../analysis/trace/page-steps.ts';
 import { Tracer } from '../analysis/trace/tracer.ts';
@@ -62,9 +62,9 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   const sampling = { apis: 'all', filter, exchanges: sample } as const;
   const topicNames = new Map<string, string>();
   const nameListener = { named: (id: string, name: string) => topicNames.set(id, name) };
-  const preview: Reader = {
+  const preview: Handler = {
     readsMalformed: true,
-    every({ decoded }) {
+    anyApi({ decoded }) {
       decoded.context?.topics.shareWith(nameListener);
       sample.preview(decoded);
     },
@@ -80,18 +80,18 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
  * Builds the model of `summary`, the chart series, the trace steps and, unless the filter selects by more than time, the pages. The model
  * is dropped on return, which frees memory for the sample. `others` also read the exchanges that match the filter.
  */
-async function analyse(source: ReportSource, pass: Pass, others: readonly Reader[]) {
+async function analyse(source: ReportSource, pass: Pass, others: readonly Handler[]) {
   const { captures, filter = null, redactor, read, onAnalysed } = source;
   const scope = new Scope(filter);
   const activity = new Activity();
   const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_PAGE_TRACE_BYTES });
   const details = filter === null || filter.isTimeOnly ? new Details(scope.model) : null;
-  const ofMatches = [activityReader(activity), ...others];
-  // The readers of filtered counts run only if there is a filter. Otherwise all exchanges match.
+  const ofMatches = [activityHandler(activity), ...others];
+  // The handlers of filtered counts run only if there is a filter. Otherwise all exchanges match.
   const { observer, report } = analysisPass(
     scope,
-    [...allReaders, stepReader(tracer), ...(details ? everySubjectReaders(details, scope) : []), ...(filter ? [] : ofMatches)],
-    { ...allCountReaders, requests: [...allCountReaders.requests, ...ofMatches] },
+    [...allHandlers, stepHandler(tracer), ...(details ? everySubjectHandlers(details, scope) : []), ...(filter ? [] : ofMatches)],
+    { ...allCountHandlers, requests: [...allCountHandlers.requests, ...ofMatches] },
   );
   const record = await read({ ...pass, filter, observer, report, namesTopics: true });
   const model = withInferredNodeIds(observer.finish(record));
@@ -115,7 +115,7 @@ async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord
   const { since, until, localTime } = source.filter?.options ?? {};
   const scope = new Scope(Filter.of({ since, until, localTime }));
   const details = new Details(scope.model);
-  const { observer } = analysisPass(scope, [...allReaders, ...everySubjectReaders(details, scope)], allCountReaders);
+  const { observer } = analysisPass(scope, [...allHandlers, ...everySubjectHandlers(details, scope)], allCountHandlers);
   if (!(await source.readAgain({ observer, namesTopics: true }))) return [];
   withInferredNodeIds(observer.finish(record));
   return pagesOf(source, scope, details, record, overview);

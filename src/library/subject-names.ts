@@ -3,7 +3,7 @@ import { NO_STYLE, PageFacts } from '../analysis/queries/describe/page-facts.ts'
 import { chosenSubjects } from '../analysis/queries/describe/subjects.ts';
 import { nodeDetails } from '../analysis/read/details/nodes.ts';
 import { requestDetails } from '../analysis/read/details/requests.ts';
-import { allReaders } from '../analysis/read/index.ts';
+import { allHandlers } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
 import type { SubjectKind } from '../contract/subject-kinds.ts';
@@ -19,7 +19,7 @@ export interface SubjectName {
 export function subjectNamesAnswer(): Answer<SubjectName> {
   const scope = new Scope(null);
   const [choice, details] = [new SubjectChoice({}, scope.model), new Details(scope.model)];
-  const pass = analysisPass(scope, [...allReaders, requestDetails(details, choice, scope), nodeDetails(details, choice, scope)]);
+  const pass = analysisPass(scope, [...allHandlers, requestDetails(details, choice, scope), nodeDetails(details, choice, scope)]);
   const named = (kind: SubjectKind, names: readonly (string | null)[]) => names.flatMap((name) => (name ? { kind, name } : []));
   return {
     ...pass,

@@ -1,8 +1,8 @@
 import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { hiddenProblems } from '../analysis/queries/findings.ts';
 import { summaryRows } from '../analysis/queries/summary.ts';
-import { allCountReaders } from '../analysis/read/filtered-counts.ts';
-import { allReaders } from '../analysis/read/index.ts';
+import { allCountHandlers } from '../analysis/read/filtered-counts.ts';
+import { allHandlers } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
 import { inputName } from '../base/platform/open-source.ts';
@@ -32,7 +32,7 @@ export function summaryAnswer(
   isFolded = false,
 ): Answer<SummaryRow> {
   const scope = new Scope(Filter.of(options));
-  const pass = analysisPass(scope, allReaders, allCountReaders);
+  const pass = analysisPass(scope, allHandlers, allCountHandlers);
   return {
     ...pass,
     hiddenProblems: () => hiddenProblems(scope),

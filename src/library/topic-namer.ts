@@ -1,7 +1,7 @@
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
+import type { Handler } from '../analysis/read/handler.ts';
 import { ModelBuilder } from '../analysis/read/model-builder.ts';
 import { produces } from '../analysis/read/produce.ts';
-import type { Reader } from '../analysis/read/reader.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import type { TopicNamer } from '../dissection/interfaces.ts';
 import type { Outline } from '../protocol/decode/outline.ts';
@@ -27,7 +27,7 @@ class ExchangesOnlyBuilder extends ModelBuilder {
 }
 
 /**
- * Infers the names of topic ids with the readers of `traffic` and `summary`: if the same record batch appears under a topic id and under a
+ * Infers the names of topic ids with the handlers of `traffic` and `summary`: if the same record batch appears under a topic id and under a
  * topic name, the id has that name.
  *
  * If every name seen so far has a known id, nothing can be inferred, so most requests aren't decoded. A name that first appears late and
@@ -44,7 +44,7 @@ export function createTopicNamer(): TopicNamer {
     exchanges++;
     for (const { topic, isId } of outline?.topics ?? []) if (!isId && !topics.hasStatedId(topic)) nameWithoutId = topic;
   };
-  const reader: Reader = {
+  const handler: Handler = {
     Metadata({ response }) {
       if (response?.topics.some(({ name, errorCode }) => name && errorCode === 0 && !topics.hasStatedId(name))) requestsByName = 0;
     },
@@ -58,7 +58,7 @@ export function createTopicNamer(): TopicNamer {
     },
   };
   return {
-    observer: new ExchangesOnlyBuilder([reader], scope),
+    observer: new ExchangesOnlyBuilder([handler], scope),
     skips(apiKey, apiVersion) {
       if ((apiKey !== PRODUCE && apiKey !== FETCH) || mayInfer()) return false;
       if (apiVersion >= FIRST_VERSION_WITH_IDS) return true;

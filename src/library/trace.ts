@@ -1,6 +1,6 @@
 import { profileRow } from '../analysis/queries/profiles/profiles.ts';
-import { SingleClientReader } from '../analysis/read/single-client.ts';
-import { contextReader, stepReader, transactionsOnly } from '../analysis/read/steps.ts';
+import { SingleClientHandler } from '../analysis/read/single-client.ts';
+import { contextHandler, stepHandler, transactionsOnly } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { stepRows } from '../analysis/trace/rows.ts';
 import { Tracer, type TracerOptions } from '../analysis/trace/tracer.ts';
@@ -51,9 +51,9 @@ interface TraceAnswer extends Answer<StepRow>, Omit<Pass, keyof Answer<StepRow>>
 export function traceAnswer(captures: readonly string[], filter: Filter | null, options: TracerOptions, withProfile = false): TraceAnswer {
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
-  const single = withProfile ? new SingleClientReader(scope) : null;
-  const context = contextReader((client) => tracer.follows(client));
-  const pass = analysisPass(scope, [context, ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
+  const single = withProfile ? new SingleClientHandler(scope) : null;
+  const context = contextHandler((client) => tracer.follows(client));
+  const pass = analysisPass(scope, [context, ...(single ? [single.handler] : []), transactionsOnly, stepHandler(tracer)]);
   return {
     ...pass,
     namesTopics: true,

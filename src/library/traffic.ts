@@ -2,13 +2,13 @@ import { itemsOf } from '../analysis/model/small-index.ts';
 import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { commits } from '../analysis/read/commits.ts';
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
-import { trafficCountReaders } from '../analysis/read/filtered-counts.ts';
+import { trafficCountHandlers } from '../analysis/read/filtered-counts.ts';
 import { groupDescriptions } from '../analysis/read/group-descriptions.ts';
 import { groupMembers } from '../analysis/read/groups.ts';
+import type { Handler } from '../analysis/read/handler.ts';
 import { partitionStates } from '../analysis/read/metadata.ts';
 import { metadataLog } from '../analysis/read/metadata-log.ts';
 import { produces } from '../analysis/read/produce.ts';
-import type { Reader } from '../analysis/read/reader.ts';
 import { replication } from '../analysis/read/replication.ts';
 import { shareDeliveries } from '../analysis/read/shares.ts';
 import { transactions } from '../analysis/read/transactions.ts';
@@ -45,7 +45,7 @@ export interface TrafficAnswer extends Answer<TrafficRow> {
 /** Prepares one pass that gives the rows of `traffic`. Throws a `FilterError` for an invalid filter. */
 export function trafficAnswer(
   { filter: options = {} }: Pick<ReadSettings, 'filter'>,
-  readers: readonly Reader[] = [
+  handlers: readonly Handler[] = [
     partitionStates,
     replication,
     metadataLog,
@@ -60,7 +60,7 @@ export function trafficAnswer(
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
   scope.filteredCounts.volumes.traffic.timesFetches = true;
-  const pass = analysisPass(scope, readers, trafficCountReaders);
+  const pass = analysisPass(scope, handlers, trafficCountHandlers);
   return {
     ...pass,
     query(record) {

@@ -7,8 +7,8 @@ import { Details } from '../../src/analysis/model/details/details.ts';
 import { NO_STYLE, PageFacts } from '../../src/analysis/queries/describe/page-facts.ts';
 import { pageOf } from '../../src/analysis/queries/describe/pages.ts';
 import { chosenSubjects, NO_SUBJECTS, type Subjects } from '../../src/analysis/queries/describe/subjects.ts';
-import { everySubjectReaders } from '../../src/analysis/read/details/every-subject.ts';
-import { allReaders } from '../../src/analysis/read/index.ts';
+import { everySubjectHandlers } from '../../src/analysis/read/details/every-subject.ts';
+import { allHandlers } from '../../src/analysis/read/index.ts';
 import { rules } from '../../src/analysis/rules/index.ts';
 import { Scope } from '../../src/analysis/scope/scope.ts';
 import { EverySubject } from '../../src/analysis/scope/subject-choice.ts';
@@ -63,7 +63,7 @@ interface Analysed {
 async function analysed(segments: readonly Segment[]): Promise<Analysed> {
   const scope = new Scope(null);
   const details = new Details(scope.model);
-  const pass = analysisPass(scope, [...allReaders, ...everySubjectReaders(details, scope)]);
+  const pass = analysisPass(scope, [...allHandlers, ...everySubjectHandlers(details, scope)]);
   const record = await observe(captureInputs(captureFrom(segments)), {}, pass);
   const model = withInferredNodeIds(pass.observer.finish(record));
   const options = { scope, details, showSecrets: false, packets: new PacketNames(['']), hasKey: null };

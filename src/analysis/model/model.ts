@@ -1,4 +1,4 @@
-// model/ stores what the captures show of a cluster and its clients. The readers in read/ write it; all other folders of analysis/ only
+// model/ stores what the captures show of a cluster and its clients. The handlers in read/ write it; all other folders of analysis/ only
 // read it. The class Model below lists its parts.
 //
 // - Each fact is stored once, with its time.
@@ -53,7 +53,7 @@ export interface CaptureState {
   readonly end: Instant | null;
 }
 
-/** All that captures show of a cluster and its clients. Readers write it; rules and queries only read it. */
+/** All that captures show of a cluster and its clients. Handlers write it; rules and queries only read it. */
 export class Model {
   capture: CaptureState = { record: null, start: null, end: null };
   readonly limits = new Limits();

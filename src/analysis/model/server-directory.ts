@@ -33,7 +33,7 @@ export class ServerDirectory extends Store {
     return server;
   }
 
-  /** The server of a connection, or of an address as a whole. Undefined if no reader has seen it. */
+  /** The server of a connection, or of an address as a whole. Undefined if no handler has seen it. */
   find(address: string, stream?: number): Server | undefined {
     const named = stream === undefined ? undefined : this.#byStream.get(stream);
     if (named?.address === address) return named;

@@ -102,7 +102,7 @@ export class Servers extends PerClusterStore {
     return this.states.get(server) ?? newState(server);
   }
 
-  /** Finds or creates the state of a server. Only for readers, when a request was sent to that server. */
+  /** Finds or creates the state of a server. Only for handlers, when a request was sent to that server. */
   ensure(server: Server): ServerState {
     return this.states.ensure(server, newState);
   }

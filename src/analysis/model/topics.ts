@@ -277,9 +277,9 @@ export class Topics extends PerClusterStore {
     return this.hasSeveralClusters ? `${name}\n${this.#topics.clusterOf(server, name)}` : name;
   }
 
-  /** Like {@link key}, but it never changes. Only for readers, because it adds the topic if it is new. */
+  /** Like {@link key}, but it never changes. Only for handlers, because it adds the topic if it is new. */
   serialOf(topic: string, server: Server): number {
-    // The last result is cached, because several readers ask for it in each Produce.
+    // The last result is cached, because several handlers ask for it in each Produce.
     if (this.#cached?.topic !== topic || this.hasSeveralClusters) {
       this.#cached = this.#topics.get(server, topic) ?? this.#ensure(topic, server);
     }

@@ -5,7 +5,7 @@ import { rules } from '../rules/index.ts';
 /** A finding about more topics than this, such as a change to all topics, makes none of them notable. */
 const MAX_TOPICS = 50;
 
-/** The topics named by any finding in the capture, regardless of the filter. The model must have been built with all readers. */
+/** The topics named by any finding in the capture, regardless of the filter. The model must have been built with all handlers. */
 export function notableTopicsRow(model: Model): NotableTopicsRow {
   const lists = rules.flatMap((rule) => Array.from(rule.find(model), ({ about }) => [...new Set(about?.topics)]));
   const topics = lists.filter(({ length }) => length <= MAX_TOPICS).flat();

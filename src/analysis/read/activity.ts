@@ -6,12 +6,12 @@ import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';
-import type { ReadExchange, Reader } from './reader.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 
-export function activityReader(activity: Activity): Reader {
+export function activityHandler(activity: Activity): Handler {
   return {
     DescribeConfigs: ({ origin }) => activity.describesByClientId.of(origin.client.id).add(secondsOf(origin.first), 1, 0),
-    every(exchange) {
+    anyApi(exchange) {
       const { origin, decoded } = exchange;
       if (activity.start === null || isAfter(activity.start, origin.first)) activity.start = origin.first;
       if (activity.end === null || isAfter(origin.last, activity.end)) activity.end = origin.last;

@@ -2,7 +2,7 @@ import type { Bodies } from '../../protocol/decode/views.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, electionTypes, patternTypes } from '../../protocol/schema/enums.ts';
 import type { Action } from '../model/operations.ts';
-import { type Api, forwardedTo, type Read, type Reader } from './reader.ts';
+import { type Api, type ExchangeHook, forwardedTo, type Handler } from './handler.ts';
 
 /** The names of Kafka Streams' repartition topics, including those of a foreign-key join (`KTableImpl.doJoinOnForeignKey`). */
 const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
@@ -22,23 +22,25 @@ const HIGH_WATERMARK = -1;
 const isDone = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
 const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) => partitions.some(isDone);
 
-/** Makes a reader function that records the actions of an exchange, unless a message is incomplete or the request has `validateOnly`. */
-function actions<Name extends Api>(of: (request: Bodies[`${Name}Request`], response: Bodies[`${Name}Response`]) => Action[]): Read<Name> {
+/** Makes a hook that records the actions of an exchange, unless a message is incomplete or the request has `validateOnly`. */
+function actions<Name extends Api>(
+  of: (request: Bodies[`${Name}Request`], response: Bodies[`${Name}Response`]) => Action[],
+): ExchangeHook<Name> {
   return ({ origin, request, response }, { operations }) => {
     if (request === null || response === null || ('validateOnly' in request && request.validateOnly)) return;
     for (const action of of(request, response)) operations.done(origin, action);
   };
 }
 
-const deletions: Reader = {
+const deletions: Handler = {
   DeleteTopics: actions((_, { responses }) =>
     responses.filter(isDone).map(({ name, topicId }) => ({ kind: 'topic-deleted', topic: name ?? topicId ?? '' })),
   ),
 };
 
-export const topicDeletions: Reader = { ...deletions, Envelope: forwardedTo(deletions) };
+export const topicDeletions: Handler = { ...deletions, Envelope: forwardedTo(deletions) };
 
-const access: Reader = {
+const access: Handler = {
   CreateAcls: actions(({ creations }, { results }) =>
     creations
       .filter((_, index) => isDone(results[index]))
@@ -86,7 +88,7 @@ const access: Reader = {
 };
 
 /** Changes and listings of ACLs and quotas. */
-export const aclsAndQuotas: Reader = { ...access, Envelope: forwardedTo(access) };
+export const aclsAndQuotas: Handler = { ...access, Envelope: forwardedTo(access) };
 
 /** DeleteRecords also succeeds for an offset at or before the log start, and then deletes nothing (`UnifiedLog.maybeIncrementLogStartOffset`). */
 function mayHaveMovedLogStart(
@@ -101,7 +103,7 @@ function mayHaveMovedLogStart(
   });
 }
 
-const direct: Reader = {
+const direct: Handler = {
   CreateTopics: actions((_, { topics }) => topics.filter(isDone).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
   ...deletions,
   DeleteRecords: actions((request, { topics }) =>
@@ -148,7 +150,7 @@ const direct: Reader = {
 };
 
 /** Admin operations other than changes of configs. */
-export const admin: Reader = { ...direct, Envelope: forwardedTo(direct) };
+export const admin: Handler = { ...direct, Envelope: forwardedTo(direct) };
 
 function offsets(
   kind: 'offsets-set' | 'offsets-deleted',

@@ -6,12 +6,12 @@ import { BROKER } from '../../protocol/schema/enums.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
 import { endpointOf } from '../model/brokers.ts';
 import { preparingApis } from '../model/life-cycle.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 const LISTED_ADDRESSES = 3;
 
 /** Reads the API versions that servers support, and which clients get past their bootstrap. */
-export const offers: Reader = {
+export const offers: Handler = {
   ApiVersions({ origin, response, decoded, connectionState }, { servers }) {
     if (response === null) return;
     connectionState.isUnnegotiated = response.errorCode !== 0;
@@ -26,7 +26,7 @@ export const offers: Reader = {
       at: origin.last,
     };
   },
-  request(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
+  requestStarted(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
     if (connectionState.isBootstrapped || preparingApis.has(apiKey)) return;
     const client = connectionState.client(clients, clientId);
     const { server } = connectionState;
@@ -37,7 +37,7 @@ export const offers: Reader = {
 };
 
 /** Which brokers and clusters clients are sent to. */
-export const bootstraps: Reader = {
+export const bootstraps: Handler = {
   ApiVersions({ origin }, model) {
     if (origin.client.isBootstrapped || model.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
     model.bootstraps.unfinished.ensure(origin.client, () => newBootstrap(origin, []));

@@ -1,10 +1,10 @@
 import type { Member } from '../model/members.ts';
 import type { Commit } from '../model/offsets.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { ByPartition } from './partitions.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
 /** The committed offsets of groups. */
-export const commits: Reader = {
+export const commits: Handler = {
   OffsetCommit(exchange, model, counts = model) {
     const { origin, request } = exchange;
     const { offsets } = counts;

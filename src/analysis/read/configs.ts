@@ -20,8 +20,8 @@ import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
 import { isMisplaced } from '../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, configOperations, TOPIC, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
 import type { Model } from '../model/model.ts';
+import { type ExchangeHook, forwardedTo, type Handler } from './handler.ts';
 import { batchesOf } from './partitions.ts';
-import { forwardedTo, type Read, type Reader } from './reader.ts';
 
 type Result = Bodies['DescribeConfigsResponse']['results'][number];
 
@@ -33,7 +33,7 @@ type Written = PartialBody<
 const NO_KEYS: readonly string[] = [];
 
 /** Reads DescribeConfigs responses. Identical responses are merged, unless `mayMerge` says that a query needs to distinguish them. */
-export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPosition) => boolean = () => true): Reader {
+export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPosition) => boolean = () => true): Handler {
   return {
     DescribeConfigs({ origin, request, response, decoded }, model) {
       if (request === null || response === null || decoded.status !== 'complete') return;
@@ -64,9 +64,9 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
 }
 
 /** Reads the requests and metadata records that write configs. */
-export function writtenConfigs(): Reader {
+export function writtenConfigs(): Handler {
   const write = readWrite();
-  const requests: Reader = { AlterConfigs: write, IncrementalAlterConfigs: write, CreateTopics: write, DeleteTopics: readDeletion };
+  const requests: Handler = { AlterConfigs: write, IncrementalAlterConfigs: write, CreateTopics: write, DeleteTopics: readDeletion };
   return {
     ...requests,
     Envelope: forwardedTo(requests),
@@ -92,7 +92,7 @@ export function writtenConfigs(): Reader {
   };
 }
 
-const readDeletion: Read<'DeleteTopics'> = ({ origin, response, decoded }, model) => {
+const readDeletion: ExchangeHook<'DeleteTopics'> = ({ origin, response, decoded }, model) => {
   for (const { name, topicId, errorCode } of response?.responses ?? []) {
     if (errorCode !== 0) continue;
     const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
@@ -120,7 +120,7 @@ function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { bro
 }
 
 /** Reads a request that writes configs. A truncated message is read as far as it was decoded. */
-function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'> {
+function readWrite(): ExchangeHook<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'> {
   return ({ origin, decoded }, model) => {
     const { request, response } = decoded.forwarded ?? decoded;
     if (request === null) return;

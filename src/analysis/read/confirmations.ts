@@ -1,8 +1,8 @@
 import { elapsed } from '../../origin/instants.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 /** Times each follower from a response with uncommitted records to its next Fetch on that connection. Must come before `fetches`. */
-export const confirmations: Reader = {
+export const confirmations: Handler = {
   Fetch({ origin, decoded, connectionState, requestOutline }, model) {
     const nodeId = requestOutline?.replicaId ?? -1;
     const { replicationLink, unconfirmedSince, transitTime } = connectionState;

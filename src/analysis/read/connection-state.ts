@@ -84,7 +84,7 @@ export class ConnectionState {
     return this.connection.fromStart && !this.#mayHaveMissed && !this.usesSasl;
   }
 
-  /** The entry of {@link profiled} for a client. Several readers ask for it in each exchange. */
+  /** The entry of {@link profiled} for a client. Several handlers ask for it in each exchange. */
   profiledOf(client: Client): ProfiledConnection | undefined {
     if (this.#lastProfiled?.profile.client !== client) this.#lastProfiled = this.profiled.get(client);
     return this.#lastProfiled;

@@ -8,7 +8,7 @@ import { QUICK_MILLIS } from '../model/connections.ts';
 import type { Model } from '../model/model.ts';
 import { PathMeter } from '../model/network.ts';
 import type { ConnectionState } from './connection-state.ts';
-import type { ReadExchange, Reader } from './reader.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 
 const LATE_MILLIS = 1000;
 /** No client limits the size of responses to less than this. */
@@ -30,10 +30,10 @@ const replicatedApis = apiKeysOf(
 );
 
 /** Responses that are late, missing or out of order, and connections that don't speak Kafka. */
-export const connections: Reader = {
+export const connections: Handler = {
   gap: openHole,
 
-  call(call, connectionState, model) {
+  requestFinished(call, connectionState, model) {
     noteCoverage(call, connectionState, model);
     const { connection, apiKey, response, responseState } = call;
     if (response !== null) {
@@ -46,7 +46,7 @@ export const connections: Reader = {
     else if (responseState === 'not-captured') model.servers.ensure(connectionState.server);
   },
 
-  every(exchange, model) {
+  anyApi(exchange, model) {
     const { origin, connectionState } = exchange;
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
@@ -101,7 +101,7 @@ export const connections: Reader = {
     connectionState.largestUnacknowledgedBytes = Math.max(earlierBytes, bytes);
   },
 
-  watch(watched, model) {
+  watchConnections(watched, model) {
     model.connections.watched = watched;
     watched.openMeter = () => new PathMeter(model.network.resolution);
   },

@@ -1,7 +1,7 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import { copyPosition } from '../../pipeline/capture/packet.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 // RFC 1035, sections 2.3.4, 3.2.2 and 4.1.1.
 const HEADER_BYTES = 12;
@@ -12,7 +12,7 @@ const TYPE_A = 1;
 const errors: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN', 5: 'REFUSED' };
 
 /** Records which DNS lookups succeed and fail. The rules compare them with the names that brokers advertise. */
-export const lookups: Reader = {
+export const lookups: Handler = {
   dnsResponse(message, host, at, { bootstraps: { lookups: store } }) {
     const flags = message.length > HEADER_BYTES ? uint16(message, FLAGS_OFFSET) : 0;
     if ((flags & IS_RESPONSE) === 0) return;

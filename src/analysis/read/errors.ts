@@ -14,8 +14,8 @@ import { Kind } from '../../protocol/schema/plan.ts';
 import type { CountingStores } from '../model/counts.ts';
 import { type ErrorDetails, THROTTLED } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { batchesOf } from './partitions.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
 const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'NOT_COORDINATOR');
 const LISTED_VALUES = 4;
@@ -43,8 +43,8 @@ type AnyRequest = Partial<
 >;
 
 /** Errors, throttles, and the successes that end them, in responses of all APIs and sizes. */
-export const errors: Reader = {
-  every(exchange, model, counts = model) {
+export const errors: Handler = {
+  anyApi(exchange, model, counts = model) {
     const { origin, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;

@@ -2,7 +2,7 @@ import { firstError } from '../../protocol/decode/first-error.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import type { Model } from '../model/model.ts';
-import type { Api, Read, ReadExchange, Reader } from './reader.ts';
+import type { Api, ExchangeHook, Handler, ReadExchange } from './handler.ts';
 
 /** INVALID_PRODUCER_EPOCH and PRODUCER_FENCED. */
 const fencesProducer = (code: number) => code === 47 || code === 90;
@@ -16,7 +16,7 @@ const inTransaction = uses<'Produce'>(byProducer);
 const endsTransaction = uses<'EndTxn'>(byProducer);
 
 /** Who uses which `transactional.id` or `group.instance.id`, and who is fenced. */
-export const exclusiveIds: Reader = {
+export const exclusiveIds: Handler = {
   InitProducerId: uses<'InitProducerId'>(byProducer),
   AddPartitionsToTxn: uses<'AddPartitionsToTxn'>((request) => request.v3AndBelowTransactionalId),
   AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
@@ -46,7 +46,7 @@ function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
 function uses<Name extends Api>(
   idOf: (request: Bodies[`${Name}Request`]) => string | null | undefined,
   groupOf?: (request: Bodies[`${Name}Request`]) => string,
-): Read<Name> {
+): ExchangeHook<Name> {
   return ({ origin, request, response, decoded }, model) => {
     const id = request && idOf(request);
     if (!id || response === null || decoded.response === null) return;

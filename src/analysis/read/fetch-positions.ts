@@ -1,7 +1,7 @@
 import { isLibrdkafka } from '../../contract/profile-settings.ts';
 import type { Fetcher } from '../model/fetchers.ts';
 import type { Model } from '../model/model.ts';
-import type { ReadExchange } from './reader.ts';
+import type { ReadExchange } from './handler.ts';
 
 /** `IsolationLevel.READ_COMMITTED` */
 export const READ_COMMITTED = 1;

@@ -10,8 +10,8 @@ import type { Model } from '../model/model.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Fetched, Role } from '../model/traffic-events.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
+import type { Handler, PartitionHandler, ReadExchange } from './handler.ts';
 import { ByPartition, batchesOf, type FetchedPartition, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
-import type { PartitionReader, ReadExchange, Reader } from './reader.ts';
 
 /** `ListOffsetsRequest.LATEST_TIMESTAMP`, `EARLIEST_TIMESTAMP` and `CONSUMER_REPLICA_ID`. */
 const LATEST = -1;
@@ -23,7 +23,7 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
  * Reads which clients fetch which records, and the end offsets of logs. In a fetch session, requests and responses name only the partitions
  * that changed (KIP-227).
  */
-export const fetches: Reader = {
+export const fetches: Handler = {
   Fetch: (exchange, model, _counts, others) => readFetch(exchange, model, model, true, others),
 
   ShareFetch({ origin, request, decoded, responseOutline: response }, model, { traffic } = model) {
@@ -96,7 +96,7 @@ export const fetches: Reader = {
 };
 
 /** Like {@link fetches}, but without the positions of consumers, which only rules need. */
-export const fetchedVolumes: Reader = {
+export const fetchedVolumes: Handler = {
   ...fetches,
   Fetch: (exchange, model, counts = model) => readFetch(exchange, model, counts, false),
 };
@@ -106,7 +106,7 @@ function readFetch(
   model: Model,
   counts: CountingStores,
   withPositions: boolean,
-  others?: PartitionReader,
+  others?: PartitionHandler,
 ): void {
   const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
   const { traffic } = counts;

@@ -1,16 +1,17 @@
 import { commits } from './commits.ts';
 import { errors } from './errors.ts';
 import { fetchedVolumes } from './fetch.ts';
-import type { CountReaders } from './matcher.ts';
+import type { CountHandlers } from './matcher.ts';
 import { produces } from './produce.ts';
 import { requests } from './requests.ts';
 import { shareDeliveries } from './shares.ts';
 
-// With a filter, these readers see a matching exchange twice: first for the model, and then for a filter's `CountingStores` (model/counts.ts).
+// With a filter, these handlers see a matching exchange twice: first for the model, and then for a filter's `CountingStores`
+// (model/counts.ts).
 
-export const trafficCountReaders = {
+export const trafficCountHandlers = {
   volumes: [produces, fetchedVolumes, shareDeliveries],
   offsets: [produces, fetchedVolumes, commits, shareDeliveries],
-} satisfies CountReaders;
+} satisfies CountHandlers;
 
-export const allCountReaders = { ...trafficCountReaders, requests: [requests, errors] } satisfies CountReaders;
+export const allCountHandlers = { ...trafficCountHandlers, requests: [requests, errors] } satisfies CountHandlers;

@@ -4,14 +4,14 @@ import { type Bodies, entryOf } from '../../protocol/decode/views.ts';
 import type { DescribedMember } from '../model/group-descriptions.ts';
 import type { Model } from '../model/model.ts';
 import { assignmentIn, embedded } from './groups.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { partitionsOfTasks, subtopologyOf } from './heartbeats.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
 type DescribeApi = 'DescribeGroups' | `${'Consumer' | 'Share' | 'Streams'}GroupDescribe`;
 type Described<Api extends DescribeApi> = Bodies[`${Api}Response`]['groups'][number];
 
 /** The members that coordinators list for admin tools and lag exporters. */
-export const groupDescriptions: Reader = {
+export const groupDescriptions: Handler = {
   DescribeGroups(exchange, model) {
     for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => classicMembers(group));
   },

@@ -7,9 +7,9 @@ import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { type Assignment, PENDING } from '../model/participants.ts';
 import { fetchedOffsets, topicOf } from './commits.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { heartbeats } from './heartbeats.ts';
 import { readResult, removalErrors } from './members.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
 /** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
 const AT_ONCE_MILLIS = 100;
@@ -17,7 +17,7 @@ const AT_ONCE_MILLIS = 100;
 const consumerProtocol = new ConsumerProtocol();
 
 /** Who is a member of which group: the classic protocol, and those of KIP-848, KIP-932 and KIP-1071. */
-export const groupMembers: Reader = {
+export const groupMembers: Handler = {
   JoinGroup: readJoin,
   SyncGroup: readSync,
   Heartbeat: classicMember,

@@ -7,8 +7,8 @@ import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { readResult } from './members.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
 /**
  * A few bytes of tasks can stand for many partitions. Beyond these sizes of a topology or of an assignment, the assignment is unknown,
@@ -18,7 +18,7 @@ const EXPANDED_SUBTOPOLOGIES = 1000;
 const EXPANDED_PARTITIONS = 10_000;
 
 /** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
-export const heartbeats: Reader = {
+export const heartbeats: Handler = {
   ConsumerGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'consumer'),
   ShareGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'share'),
   StreamsGroupHeartbeat: streamsHeartbeat,

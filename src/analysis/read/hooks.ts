@@ -1,49 +1,49 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
-import { isMalformed, type PartitionReader, type Read, ReadExchange, type Reader, type ReadPartition } from './reader.ts';
+import { type ExchangeHook, type Handler, isMalformed, type PartitionHandler, type PartitionHook, ReadExchange } from './handler.ts';
 
 /**
- * Calls the functions of a list of readers, which are looked up once, with the model and the counts that they write. A message that doesn't match its
- * schema is withheld from all readers except those with `readsMalformed`.
+ * Calls the hooks of a list of handlers, which are looked up once, with the model and the counts that they write. A message that doesn't
+ * match its schema is withheld from all handlers except those with `readsMalformed`.
  */
 export class Hooks {
-  readonly byApi: ReadonlyMap<number, readonly Read[]>;
-  readonly request: readonly NonNullable<Reader['request']>[];
-  readonly call: readonly NonNullable<Reader['call']>[];
+  readonly byApi: ReadonlyMap<number, readonly ExchangeHook[]>;
+  readonly requestStarted: readonly NonNullable<Handler['requestStarted']>[];
+  readonly requestFinished: readonly NonNullable<Handler['requestFinished']>[];
   /** {@link byApi} as an array, which is faster to index. */
-  readonly #readsByKey: (readonly Read[] | undefined)[] = [];
+  readonly #hooksByKey: (readonly ExchangeHook[] | undefined)[] = [];
   readonly #model: Model;
   readonly #counts: CountingStores;
-  readonly #partitions: PartitionReader;
-  readonly #metadataLog: readonly Read[];
-  readonly #readsOfMalformed: ReadonlySet<Read>;
+  readonly #partitions: PartitionHandler;
+  readonly #metadataLog: readonly ExchangeHook[];
+  readonly #hooksOfMalformed: ReadonlySet<ExchangeHook>;
 
-  constructor(readers: readonly Reader[], model: Model, counts: CountingStores = model) {
+  constructor(handlers: readonly Handler[], model: Model, counts: CountingStores = model) {
     this.#model = model;
     this.#counts = counts;
-    this.byApi = readsByApi(readers);
-    for (const [apiKey, reads] of this.byApi) this.#readsByKey[apiKey] = reads;
-    this.request = readers.flatMap(({ request }) => request ?? []);
-    this.call = readers.flatMap(({ call }) => call ?? []);
+    this.byApi = hooksByApi(handlers);
+    for (const [apiKey, hooks] of this.byApi) this.#hooksByKey[apiKey] = hooks;
+    this.requestStarted = handlers.flatMap(({ requestStarted }) => requestStarted ?? []);
+    this.requestFinished = handlers.flatMap(({ requestFinished }) => requestFinished ?? []);
     this.#partitions = {
-      produced: combined(readers.map(({ partitions }) => partitions?.produced)),
-      requested: combined(readers.map(({ partitions }) => partitions?.requested)),
-      fetched: combined(readers.map(({ partitions }) => partitions?.fetched)),
+      produced: combined(handlers.map(({ partitions }) => partitions?.produced)),
+      requested: combined(handlers.map(({ partitions }) => partitions?.requested)),
+      fetched: combined(handlers.map(({ partitions }) => partitions?.fetched)),
     };
-    this.#metadataLog = readers.flatMap(({ metadataLog }) => (metadataLog as Read | undefined) ?? []);
-    this.#readsOfMalformed = new Set([...readsByApi(readers.filter(({ readsMalformed }) => readsMalformed)).values()].flat());
+    this.#metadataLog = handlers.flatMap(({ metadataLog }) => (metadataLog as ExchangeHook | undefined) ?? []);
+    this.#hooksOfMalformed = new Set([...hooksByApi(handlers.filter(({ readsMalformed }) => readsMalformed)).values()].flat());
   }
 
   exchange(exchange: ReadExchange): void {
     const wellFormed = withoutMalformed(exchange);
-    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.#model);
-    const reads = this.#readsByKey[exchange.origin.apiKey];
-    if (reads === undefined) return;
-    for (let i = 0; i < reads.length; i++) {
-      const read = reads[i] as Read;
-      read(
-        wellFormed === exchange || this.#readsOfMalformed.has(read) ? exchange : wellFormed,
+    if (exchange.decoded.isOfMetadataLog) for (const hook of this.#metadataLog) hook(wellFormed, this.#model);
+    const hooks = this.#hooksByKey[exchange.origin.apiKey];
+    if (hooks === undefined) return;
+    for (let i = 0; i < hooks.length; i++) {
+      const hook = hooks[i] as ExchangeHook;
+      hook(
+        wellFormed === exchange || this.#hooksOfMalformed.has(hook) ? exchange : wellFormed,
         this.#model,
         this.#counts,
         this.#partitions,
@@ -52,9 +52,9 @@ export class Hooks {
   }
 }
 
-/** One function that calls all of `reads` in order; undefined if there is none. */
-function combined<Event>(reads: readonly (ReadPartition<Event> | undefined)[]): ReadPartition<Event> | undefined {
-  const all = reads.filter((read) => read !== undefined);
+/** One function that calls all of `hooks` in order; undefined if there is none. */
+function combined<Event>(hooks: readonly (PartitionHook<Event> | undefined)[]): PartitionHook<Event> | undefined {
+  const all = hooks.filter((hook) => hook !== undefined);
   if (all.length < 2) return all[0];
   return (event, exchange, model) => {
     for (let i = 0; i < all.length; i++) all[i]?.(event, exchange, model);
@@ -63,15 +63,15 @@ function combined<Event>(reads: readonly (ReadPartition<Event> | undefined)[]): 
 
 const apiKeysByName = new Map([...apiNames].map(([apiKey, name]) => [name, apiKey]));
 
-/** The functions that read each API, in the order of their readers. APIs without any are left out. */
-function readsByApi(readers: readonly Reader[]): Map<number, Read[]> {
-  const byApi = new Map<number, Read[]>();
-  const add = (apiKey: number, read: Read) => byApi.get(apiKey)?.push(read) ?? byApi.set(apiKey, [read]);
-  for (const reader of readers) {
-    if (reader.every) for (const apiKey of apiNames.keys()) add(apiKey, reader.every);
-    for (const [name, read] of Object.entries(reader)) {
+/** The hooks for each API, in the order of their handlers. APIs without any are left out. */
+function hooksByApi(handlers: readonly Handler[]): Map<number, ExchangeHook[]> {
+  const byApi = new Map<number, ExchangeHook[]>();
+  const add = (apiKey: number, hook: ExchangeHook) => byApi.get(apiKey)?.push(hook) ?? byApi.set(apiKey, [hook]);
+  for (const handler of handlers) {
+    if (handler.anyApi) for (const apiKey of apiNames.keys()) add(apiKey, handler.anyApi);
+    for (const [name, hook] of Object.entries(handler)) {
       const apiKey = apiKeysByName.get(name);
-      if (apiKey !== undefined) add(apiKey, read as Read);
+      if (apiKey !== undefined) add(apiKey, hook as ExchangeHook);
     }
   }
   return byApi;

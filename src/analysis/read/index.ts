@@ -1,11 +1,11 @@
-// read/ turns decoded exchanges into events of the model (model/model.ts), with one reader for each family of APIs. An event is a method
+// read/ turns decoded exchanges into events of the model (model/model.ts), with one handler for each family of APIs. An event is a method
 // call on a part of the model, and is the same for all API versions.
 //
-// - Only readers know the fields of messages. They read them through typed views of the decoded message (protocol/decode/views.ts), whose
+// - Only handlers know the fields of messages. They read them through typed views of the decoded message (protocol/decode/views.ts), whose
 //   types `npm run messages` generates.
 // - Produce and Fetch, which make up nearly all messages, are read in one pass instead (protocol/decode/outline.ts).
-// - A command uses only the readers that it needs.
-// - hooks.ts calls the readers, and withholds from them the messages that don't match their schema.
+// - A command uses only the handlers that it needs.
+// - hooks.ts calls the handlers, and withholds from them the messages that don't match their schema.
 
 import { admin } from './admin.ts';
 import { bootstraps, offers } from './bootstraps.ts';
@@ -19,13 +19,13 @@ import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
 import { groupDescriptions } from './group-descriptions.ts';
 import { groupMembers } from './groups.ts';
+import type { Handler } from './handler.ts';
 import { loginOutcomes } from './logins.ts';
 import { partitionStates } from './metadata.ts';
 import { metadataLog } from './metadata-log.ts';
 import { pathUses } from './network.ts';
 import { producerBatches, produces } from './produce.ts';
 import { profiles } from './profiles.ts';
-import type { Reader } from './reader.ts';
 import { followerFetches, replication } from './replication.ts';
 import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
@@ -33,8 +33,8 @@ import { sharePartitions } from './share-partitions.ts';
 import { shareDeliveries } from './shares.ts';
 import { transactions } from './transactions.ts';
 
-/** All the readers that findings need. `described` is the reader of DescribeConfigs responses. */
-export const readersWith = (described: Reader): readonly Reader[] => [
+/** All the handlers that findings need. `described` is the handler of DescribeConfigs responses. */
+export const handlersWith = (described: Handler): readonly Handler[] => [
   // In the order in which they see an exchange.
   partitionStates,
   replication,
@@ -67,5 +67,5 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   profiles,
 ];
 
-/** A query that needs less of the model uses fewer readers, so that fewer APIs are decoded. */
-export const allReaders = readersWith(describedConfigs());
+/** A query that needs less of the model uses fewer handlers, so that fewer APIs are decoded. */
+export const allHandlers = handlersWith(describedConfigs());

@@ -1,10 +1,10 @@
 import type { Model } from '../model/model.ts';
 import type { ProfiledConnection } from '../model/profiles.ts';
-import type { ReadExchange, Reader } from './reader.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 
-/** When each client connects, sends requests and disconnects. This reader creates the profiles, which `profileDetails` fills in. */
+/** When each client connects, sends requests and disconnects. This handler creates the profiles, which `profileDetails` fills in. */
 export const lifeCycles = {
-  every(exchange, model) {
+  anyApi(exchange, model) {
     const { origin, connectionState } = exchange;
     const connection = connectionState.profiledOf(origin.client) ?? addConnection(exchange, model);
     connection?.profile.lifeCycle.requested(origin);
@@ -21,7 +21,7 @@ export const lifeCycles = {
   closed(_connection, closing, { profiled }) {
     for (const { profile } of profiled.values()) profile.lifeCycle.closed(closing);
   },
-} satisfies Reader;
+} satisfies Handler;
 
 /** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
 function addConnection({ origin, connectionState }: ReadExchange, model: Model): ProfiledConnection | null {

@@ -1,8 +1,8 @@
 import { handshakeMechanism, isLastToken, scramNonce } from '../../protocol/decode/sasl.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 /** Reads the client software of each connection, whether it uses SASL, and how long its login lasts. */
-export const logins: Reader = {
+export const logins: Handler = {
   readsMalformed: true,
   ApiVersions({ request, connectionState }) {
     const { clientSoftwareName: name, clientSoftwareVersion: version } = request ?? {};
@@ -20,9 +20,9 @@ export const logins: Reader = {
 };
 
 /**
- * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the reader of errors.
+ * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the handler of errors.
  */
-export const loginOutcomes: Reader = {
+export const loginOutcomes: Handler = {
   SaslAuthenticate({ origin, request, response, decoded, connectionState }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
     const repeated = request && scramNonce(mechanism, request.authBytes);

@@ -5,11 +5,11 @@ import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { SIZE_PREFIX_BYTES } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConnectionState } from './connection-state.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { Hooks } from './hooks.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
-/** The readers of each of a scope's filtered counts. */
-export type CountReaders = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Reader[] };
+/** The handlers of each of a scope's filtered counts. */
+export type CountHandlers = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Handler[] };
 
 const present = () => true as const;
 
@@ -22,12 +22,12 @@ export class Matcher {
   readonly #volumes: Hooks;
   readonly #offsets: Hooks;
 
-  constructor(scope: Scope, readers: CountReaders) {
+  constructor(scope: Scope, handlers: CountHandlers) {
     const { model, filteredCounts } = scope;
-    const hooksOf = (name: keyof CountReaders) =>
-      new Hooks(filteredCounts[name] === model ? [] : (readers[name] ?? []), model, filteredCounts[name]);
+    const hooksOf = (name: keyof CountHandlers) =>
+      new Hooks(filteredCounts[name] === model ? [] : (handlers[name] ?? []), model, filteredCounts[name]);
     this.#scope = scope;
-    this.#filter = readers.requests ? scope.filter : scope.exchanges;
+    this.#filter = handlers.requests ? scope.filter : scope.exchanges;
     this.#requests = hooksOf('requests');
     this.#volumes = hooksOf('volumes');
     this.#offsets = hooksOf('offsets');
@@ -42,7 +42,7 @@ export class Matcher {
     return true;
   }
 
-  /** Call this after the model's readers, which may have added to the connection's state. */
+  /** Call this after the model's handlers, which may have added to the connection's state. */
   countCall(call: Call, connectionState: ConnectionState): void {
     if (this.#filter?.isHeadOnly) this.#count(call, connectionState);
   }
@@ -77,14 +77,15 @@ export class Matcher {
   }
 
   /**
-   * Runs the `request` hooks together with the `call` hooks, because whether a request matches is known only once its response has arrived.
+   * Runs the `requestStarted` hooks together with the `requestFinished` hooks, because whether a request matches is known only once its
+   * response has arrived.
    */
   #count(call: Call, connectionState: ConnectionState): void {
     const { apiKey, clientId, first, connection } = call;
     const { model, filteredCounts } = this.#scope;
     const { clients, servers, duplicateConnections } = this.#scope.matches;
-    for (const read of this.#requests.request) read(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
-    for (const read of this.#requests.call) read(call, connectionState, model, filteredCounts.requests);
+    for (const hook of this.#requests.requestStarted) hook(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
+    for (const hook of this.#requests.requestFinished) hook(call, connectionState, model, filteredCounts.requests);
     clients.ensure(connectionState.client(model.clients, clientId), present);
     servers.ensure(connectionState.server, present);
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);

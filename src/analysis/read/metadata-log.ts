@@ -3,8 +3,8 @@ import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import type { Model } from '../model/model.ts';
 import { sightingOf } from '../model/topic-ids.ts';
+import type { Handler } from './handler.ts';
 import { batchesOf } from './partitions.ts';
-import type { Reader } from './reader.ts';
 
 /** Only records this recent are applied: a starting broker fetches old records, which say nothing about the present. */
 const FRESH_MILLIS = 5000;
@@ -12,7 +12,7 @@ const FRESH_MILLIS = 5000;
 const IN_CONTROLLED_SHUTDOWN = 1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
-export const metadataLog: Reader = {
+export const metadataLog: Handler = {
   metadataLog({ origin, request, responseOutline: response, decoded }, model) {
     if (response === null || decoded.response === null || decoded.response.error !== null) return;
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).

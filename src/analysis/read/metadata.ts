@@ -7,8 +7,8 @@ import { endpointOf, type Listener } from '../model/brokers.ts';
 import type { Model } from '../model/model.ts';
 import { sightingOf } from '../model/topic-ids.ts';
 import { NO_ID, type PartitionState, type Topics } from '../model/topics.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 import { type Listing, provenState } from './listed-partitions.ts';
-import type { ReadExchange, Reader } from './reader.ts';
 
 /** `EndpointType.BROKER`; the other type lists controllers (KIP-919). */
 const BROKER_ENDPOINTS = 1;
@@ -16,7 +16,7 @@ const BROKER_ENDPOINTS = 1;
 const BEING_DELETED = -2;
 
 /** Which address is which broker, and which id is which topic. */
-export const names: Reader = {
+export const names: Handler = {
   // A short snapshot length truncates the topics but leaves the brokers, so partial responses are read too.
   Metadata({ origin, decoded }, { brokers, topics }) {
     if (decoded.response === null) return;
@@ -67,7 +67,7 @@ function nameTopics(listed: Iterable<{ topicId?: string; name?: string | null }>
 }
 
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */
-export const partitionStates: Reader = {
+export const partitionStates: Handler = {
   Metadata(exchange, model) {
     const { origin, response } = exchange;
     const listed = response?.brokers ?? [];

@@ -13,25 +13,25 @@ import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import { offers } from './bootstraps.ts';
 import { ConnectionStates } from './connection-state.ts';
+import { type Handler, ReadExchange } from './handler.ts';
 import { Hooks } from './hooks.ts';
 import { logins } from './logins.ts';
-import { type CountReaders, Matcher } from './matcher.ts';
+import { type CountHandlers, Matcher } from './matcher.ts';
 import { names } from './metadata.ts';
-import { ReadExchange, type Reader } from './reader.ts';
 
-/** Passes the traffic of a dissection to readers, which build a {@link Model} from it. */
+/** Passes the traffic of a dissection to handlers, which build a {@link Model} from it. */
 export class ModelBuilder implements TrafficObserver {
   readonly apis: ReadonlySet<number>;
   readonly followsMetadataLog: boolean;
-  readonly readsRecords: Reader['readsRecords'];
+  readonly readsRecords: Handler['readsRecords'];
   readonly foldsConfigs = true;
   wantsDuplicates = false;
-  /** Absent unless a reader needs TCP analysis, which costs time for each packet. */
+  /** Absent unless a handler needs TCP analysis, which costs time for each packet. */
   readonly watchConnections?: (watched: WatchedConnections) => void;
   readonly #scope: Scope;
   readonly #model: Model;
   readonly #connectionStates: ConnectionStates;
-  readonly #readers: readonly Reader[];
+  readonly #handlers: readonly Handler[];
   readonly #hooks: Hooks;
   /**
    * For a connection that the capture has twice (through NAT or a proxy), if a filter admits the second copy: the model must not count it
@@ -40,20 +40,20 @@ export class ModelBuilder implements TrafficObserver {
   readonly #duplicateHooks: Hooks;
   readonly #matcher: Matcher | null;
 
-  /** `readers` see everything, whatever the scope. */
-  constructor(readers: readonly Reader[], scope: Scope, filteredCounts: CountReaders = {}) {
+  /** `handlers` see everything, whatever the scope. */
+  constructor(handlers: readonly Handler[], scope: Scope, filteredCounts: CountHandlers = {}) {
     this.#scope = scope;
     this.#model = scope.model;
     this.#connectionStates = new ConnectionStates(this.#model.directory);
-    this.#readers = [logins, names, ...readers];
-    this.#hooks = new Hooks(this.#readers, this.#model);
+    this.#handlers = [logins, names, ...handlers];
+    this.#hooks = new Hooks(this.#handlers, this.#model);
     this.#duplicateHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#model) : this.#hooks;
     this.#matcher = scope.filter && new Matcher(scope, filteredCounts);
     this.apis = apiSet(this.#hooks.byApi.keys());
-    this.followsMetadataLog = readers.some(({ metadataLog }) => metadataLog);
-    this.readsRecords = readers.find((reader) => reader.readsRecords)?.readsRecords;
-    const watch = readers.find((reader) => reader.watch)?.watch;
-    if (watch) this.watchConnections = (watched) => watch(watched, this.#model);
+    this.followsMetadataLog = handlers.some(({ metadataLog }) => metadataLog);
+    this.readsRecords = handlers.find((handler) => handler.readsRecords)?.readsRecords;
+    const watchConnections = handlers.find((handler) => handler.watchConnections)?.watchConnections;
+    if (watchConnections) this.watchConnections = (watched) => watchConnections(watched, this.#model);
   }
 
   /** The model as it is now, for queries. Reading may go on afterwards. */
@@ -89,15 +89,15 @@ export class ModelBuilder implements TrafficObserver {
     if (!connectionState.hasRequest && !connection.fromStart) this.#model.connections.withoutBeginning++;
     connectionState.hasRequest = true;
     connectionState.clientId = clientId;
-    const reads = this.#hooksOf(connection).request;
-    for (let i = 0; i < reads.length; i++) reads[i]?.(apiKey, clientId, first, connectionState, this.#model);
+    const hooks = this.#hooksOf(connection).requestStarted;
+    for (let i = 0; i < hooks.length; i++) hooks[i]?.(apiKey, clientId, first, connectionState, this.#model);
   }
 
   call(call: Call): void {
     const connectionState = this.#connectionStates.of(call.connection);
     const isChosen = this.#matcher?.chooseCall(call);
-    const reads = this.#hooksOf(call.connection).call;
-    for (let i = 0; i < reads.length; i++) reads[i]?.(call, connectionState, this.#model);
+    const hooks = this.#hooksOf(call.connection).requestFinished;
+    for (let i = 0; i < hooks.length; i++) hooks[i]?.(call, connectionState, this.#model);
     if (isChosen) this.#matcher?.countCall(call, connectionState);
   }
 
@@ -120,36 +120,36 @@ export class ModelBuilder implements TrafficObserver {
     const { connection, request } = decoded.exchange;
     const connectionState = this.#connectionStates.of(connection);
     const origin = connectionState.origin(this.#model.clients, decoded.exchange, request.first);
-    if (this.#readers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, connectionState), this.#model);
+    if (this.#handlers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, connectionState), this.#model);
   }
 
   gap(connection: KafkaConnection): void {
     const connectionState = this.#connectionStates.of(connection);
     connectionState.gap();
-    for (const reader of this.#readers) reader.gap?.(connectionState, this.#model);
+    for (const handler of this.#handlers) handler.gap?.(connectionState, this.#model);
   }
 
   closed(connection: KafkaConnection, closing: Closing): void {
-    for (const reader of this.#readers) reader.closed?.(connection, closing, this.#connectionStates.of(connection), this.#model);
+    for (const handler of this.#handlers) handler.closed?.(connection, closing, this.#connectionStates.of(connection), this.#model);
   }
 
   token(connection: KafkaConnection, bytes: Uint8Array, start: number, end: number, first: PacketPosition): void {
     const connectionState = this.#connectionStates.of(connection);
     if (!connectionState.bareToken(Buffer.from(bytes.subarray(start, end)))) return;
-    for (const reader of this.#readers) reader.secretToken?.(first, connectionState, this.#model);
+    for (const handler of this.#handlers) handler.secretToken?.(first, connectionState, this.#model);
   }
 
   notKafka(connection: KafkaConnection, protocol: string, _detail: string, at: PacketPosition): void {
-    for (const reader of this.#readers) reader.notKafka?.(connection, protocol as ForeignProtocol['name'], at, this.#model);
+    for (const handler of this.#handlers) handler.notKafka?.(connection, protocol as ForeignProtocol['name'], at, this.#model);
   }
 
   dnsResponse(message: Uint8Array, host: string, at: PacketPosition): void {
-    for (const reader of this.#readers) reader.dnsResponse?.(message, host, at, this.#model);
+    for (const handler of this.#handlers) handler.dnsResponse?.(message, host, at, this.#model);
   }
 
   tls(facts: TlsFacts): void {
     this.#model.directory.seen(facts.server, facts.stream, facts.serverName);
-    for (const reader of this.#readers) reader.tls?.(facts, this.#model);
+    for (const handler of this.#handlers) handler.tls?.(facts, this.#model);
   }
 
   tlsExpected({ stream, client, server }: KafkaConnection, at: PacketPosition): void {

@@ -1,13 +1,13 @@
 import { elapsed } from '../../origin/instants.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 /** Less than any delayed ACK or retransmission timeout. */
 const SLOW_MILLIS = 30;
 
 /** Which clients use each connection and path, and how long their Produce took. */
-export const pathUses: Reader = {
-  call(call, connectionState, { network, clients, connections }) {
+export const pathUses: Handler = {
+  requestFinished(call, connectionState, { network, clients, connections }) {
     const { connection, apiKey, first, response } = call;
     if (connectionState.use === null) {
       connectionState.use = network.opened(connection.stream, connectionState.origin(clients, call, first));

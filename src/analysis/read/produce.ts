@@ -2,8 +2,8 @@ import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/dec
 import { isSampled } from '../model/batch-names.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
+import type { Handler, PartitionHandler, ReadExchange } from './handler.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
-import type { PartitionReader, ReadExchange, Reader } from './reader.ts';
 
 /** Up to this many partitions, a linear search is faster than building an index. */
 const MAX_LINEAR_SEARCH = 16;
@@ -11,13 +11,13 @@ const MAX_LINEAR_SEARCH = 16;
 const TRANSACTIONS_V2 = 12;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
-export const produces: Reader = {
+export const produces: Handler = {
   Produce: (exchange, model, counts, others) => readProduce(exchange, model, true, counts, others),
   closed: (connection, closing, _connectionState, { losses }) => losses.closed(connection, closing),
 };
 
 /** Reads the delays, skewed timestamps and duplicates of producers, from the partitions that {@link produces} passes on. */
-export const producerBatches: Reader = {
+export const producerBatches: Handler = {
   partitions: {
     produced(event, { connectionState, responseOutline }, { producers }) {
       producers.sent(connectionState.connection.stream, event, responseOutline?.throttleTimeMs);
@@ -31,7 +31,7 @@ export function readProduce(
   model: Model,
   withVolumes: boolean,
   counts: CountingStores = model,
-  others?: PartitionReader,
+  others?: PartitionHandler,
 ): void {
   const { origin, decoded, connectionState, requestOutline: request, responseOutline: response } = exchange;
   const { topics, transactions } = model;

@@ -5,9 +5,9 @@ import type { Profile, ProfiledConnection } from '../model/profiles.ts';
 import { type ConnectionTimer, RequestTimeBreakdown } from '../model/time-breakdown.ts';
 import { topicOf } from './commits.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
+import type { Api, ExchangeHook, Handler, ReadExchange } from './handler.ts';
 import { lifeCycles } from './life-cycles.ts';
 import { batchesOf } from './partitions.ts';
-import type { Api, Read, ReadExchange, Reader } from './reader.ts';
 
 const ACKS_ALL = -1;
 /**
@@ -21,7 +21,7 @@ type Settings = { readonly [Key in SettingKey]?: string | number | null | undefi
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
 export const profileDetails = {
-  every({ origin, decoded, connectionState }, model) {
+  anyApi({ origin, decoded, connectionState }, model) {
     const connection = connectionState.profiledOf(origin.client);
     if (connection === undefined) return;
     const { profile } = connection;
@@ -85,15 +85,15 @@ export const profileDetails = {
     'group.protocol': 'streams',
     'group.instance.id': instanceId,
   })),
-} satisfies Reader;
+} satisfies Handler;
 
 /** Whole profiles. */
-export const profiles: Reader = {
+export const profiles: Handler = {
   ...lifeCycles,
   ...profileDetails,
-  every(exchange, model) {
-    lifeCycles.every(exchange, model);
-    profileDetails.every(exchange, model);
+  anyApi(exchange, model) {
+    lifeCycles.anyApi(exchange, model);
+    profileDetails.anyApi(exchange, model);
   },
   gap(connectionState) {
     lifeCycles.gap(connectionState);
@@ -101,17 +101,17 @@ export const profiles: Reader = {
   },
 };
 
-/** Wraps a reader function so that it skips the clients that have no profile because the limit was reached. */
+/** Wraps a hook so that it skips the clients that have no profile because the limit was reached. */
 function ofProfiled<Name extends Api>(
   read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, model: Model) => void,
-): Read<Name> {
+): ExchangeHook<Name> {
   return (exchange, model) => {
     const connection = exchange.connectionState.profiledOf(exchange.origin.client);
     if (connection !== undefined) read(exchange, connection, model);
   };
 }
 
-function settingsIn<Name extends Api>(settingsOf: (request: NonNullable<ReadExchange<Name>['request']>) => Settings): Read<Name> {
+function settingsIn<Name extends Api>(settingsOf: (request: NonNullable<ReadExchange<Name>['request']>) => Settings): ExchangeHook<Name> {
   return ofProfiled(({ request }, { profile }, model) => {
     if (request) note(model, profile, settingsOf(request));
   });

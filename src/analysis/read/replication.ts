@@ -5,13 +5,13 @@ import { KAFKA_STORAGE_ERROR } from '../../protocol/schema/error-codes.ts';
 import type { Service } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
-import type { ReadExchange, Reader } from './reader.ts';
+import type { Handler, ReadExchange } from './handler.ts';
 
 /** How many served partitions are checked for each server: enough to notice a server that serves the partitions of several leaders. */
 const LEADER_CHECKS = 32;
 
 /** What brokers say to each other and to the controller, what Produce and Fetch show of leaders, and which disks have failed. */
-export const replication: Reader = {
+export const replication: Handler = {
   Fetch(exchange, model) {
     const { origin, decoded, responseOutline } = exchange;
     if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.response, model);
@@ -64,7 +64,7 @@ export const replication: Reader = {
 };
 
 /** When each follower fetched, which shows when its broker was up. */
-export const followerFetches: Reader = {
+export const followerFetches: Handler = {
   Fetch(exchange, { servers }) {
     const nodeId = followerOf(exchange);
     if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.followerFetched(nodeId, exchange.origin);

@@ -6,12 +6,12 @@ import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import { countCall, versionKey } from '../model/requests.ts';
 import type { ConnectionState } from './connection-state.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 /** Counts requests, their bytes and their times. */
-export const requests: Reader = {
+export const requests: Handler = {
   readsMalformed: true,
-  request(apiKey, clientId, first, connectionState, model, counts = model) {
+  requestStarted(apiKey, clientId, first, connectionState, model, counts = model) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
     const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId), connectionState.server);
     client.busiest.add(first);
@@ -22,7 +22,7 @@ export const requests: Reader = {
     connectionState.configClients.add(client);
   },
 
-  call(call, connectionState, model, counts = model) {
+  requestFinished(call, connectionState, model, counts = model) {
     const { apiKey, apiVersion, connection, last, response, waited } = call;
     const api = counts.requests.ofApi(apiKey);
     api.count(call);

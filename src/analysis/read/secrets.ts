@@ -6,10 +6,10 @@ import { secretFields } from '../../protocol/decode/secret-fields.ts';
 import { apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { Model } from '../model/model.ts';
-import type { Reader } from './reader.ts';
+import type { Handler } from './handler.ts';
 
 /** Passwords and bearer tokens of logins in plaintext. */
-export const exposedLogins: Reader = {
+export const exposedLogins: Handler = {
   SaslAuthenticate({ origin, decoded, connectionState }, { connections }) {
     const token = decoded.request && saslBytes(decoded.request);
     if (
@@ -37,8 +37,8 @@ export const exposedLogins: Reader = {
 };
 
 /** Secrets in the fields of other messages. */
-export const exposedFields: Reader = {
-  every({ origin, decoded, requestOutline }, model) {
+export const exposedFields: Handler = {
+  anyApi({ origin, decoded, requestOutline }, model) {
     // Produce and Fetch have none.
     if (requestOutline !== null) return;
     const { connection, response: frame } = decoded.exchange;

@@ -3,7 +3,7 @@ import { FINAL_EPOCH, type ShareRequest, shareTransfersOf } from '../../protocol
 import { secondsOf } from '../model/series.ts';
 import type { ShareSession } from '../model/share-partitions.ts';
 import type { ConnectionState } from './connection-state.ts';
-import type { Read, Reader } from './reader.ts';
+import type { ExchangeHook, Handler } from './handler.ts';
 
 /** `RecordState.ARCHIVED` */
 const ARCHIVED = 4;
@@ -13,7 +13,10 @@ const NEW_GROUP_EPOCH = 2;
 /** The share session on each connection, and the epoch that its next request must have. */
 const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: number }>();
 
-const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response, connectionState }, { sharePartitions }) => {
+const followRecords: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = (
+  { origin, request, response, connectionState },
+  { sharePartitions },
+) => {
   if (!request?.groupId) return endSession(connectionState);
   const { groupId: group } = request;
   const session = sessionOf(connectionState, request, origin);
@@ -25,7 +28,7 @@ const followRecords: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, reques
 };
 
 /** Where share groups began, and what became of the records that their members acquired. Only rules need this. */
-export const sharePartitions: Reader = {
+export const sharePartitions: Handler = {
   ShareFetch: followRecords,
   ShareAcknowledge: followRecords,
   ShareGroupHeartbeat({ origin, request, response }, model) {

@@ -1,7 +1,7 @@
 import { shareTransfersOf } from '../../protocol/decode/shares.ts';
-import type { Read, Reader } from './reader.ts';
+import type { ExchangeHook, Handler } from './handler.ts';
 
-const countTransfers: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response }, model, { shares } = model) => {
+const countTransfers: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response }, model, { shares } = model) => {
   const group = request?.groupId;
   if (!group) return;
   for (const transfer of shareTransfersOf(request, response))
@@ -9,7 +9,7 @@ const countTransfers: Read<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, reque
 };
 
 /** What the members of share groups acquire and acknowledge, and the lag that brokers report. */
-export const shareDeliveries: Reader = {
+export const shareDeliveries: Handler = {
   ShareFetch: countTransfers,
   ShareAcknowledge: countTransfers,
   DescribeShareGroupOffsets({ origin, response }, model, { shares } = model) {

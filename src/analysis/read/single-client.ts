@@ -5,18 +5,18 @@ import { commits } from './commits.ts';
 import { connections } from './connections.ts';
 import { errors } from './errors.ts';
 import { fetches } from './fetch.ts';
+import type { Handler } from './handler.ts';
 import { Hooks } from './hooks.ts';
 import { pathUses } from './network.ts';
 import { producerBatches, produces } from './produce.ts';
 import { profileDetails } from './profiles.ts';
-import type { Reader } from './reader.ts';
 import { shareDeliveries } from './shares.ts';
 
 /**
- * The readers that a profile needs, in the order of `allReaders`. Life cycles, groups and transactions are left out, because a trace
+ * The handlers that a profile needs, in the order of `allHandlers`. Life cycles, groups and transactions are left out, because a trace
  * reads them anyway.
  */
-const profileReaders: readonly Reader[] = [
+const profileHandlers: readonly Handler[] = [
   pathUses,
   connections,
   errors,
@@ -32,25 +32,25 @@ const profileReaders: readonly Reader[] = [
  * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads the clients
  * that `--client-id` or `--client` may match. Without these options it stops at the second client.
  */
-export class SingleClientReader {
-  readonly reader: Reader;
+export class SingleClientHandler {
+  readonly handler: Handler;
   readonly #filter: Filter | null;
   #first: Client | null = null;
   #isStopped = false;
 
   constructor({ filter, model }: Scope) {
-    const hooks = new Hooks(profileReaders, model);
+    const hooks = new Hooks(profileHandlers, model);
     this.#filter = filter;
-    this.reader = {
+    this.handler = {
       readsMalformed: true,
-      every: (exchange) => {
+      anyApi: (exchange) => {
         if (this.#wants(exchange.origin.client)) hooks.exchange(exchange);
       },
-      call: (...given) => {
-        if (!this.#isStopped) for (const read of hooks.call) read(...given);
+      requestFinished: (...given) => {
+        if (!this.#isStopped) for (const hook of hooks.requestFinished) hook(...given);
       },
       gap(...given) {
-        for (const reader of profileReaders) reader.gap?.(...given);
+        for (const handler of profileHandlers) handler.gap?.(...given);
       },
     };
   }

@@ -3,16 +3,16 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Tracer } from '../trace/tracer.ts';
 import { connections } from './connections.ts';
 import { groupMembers } from './groups.ts';
+import type { ExchangeHook, Handler } from './handler.ts';
 import { lifeCycles } from './life-cycles.ts';
 import { readProduce } from './produce.ts';
-import type { Read, Reader } from './reader.ts';
 import { transactions } from './transactions.ts';
 
 /** Passes exchanges and connection events to the tracer of `trace`. */
-export function stepReader(tracer: Tracer): Reader {
+export function stepHandler(tracer: Tracer): Handler {
   return {
-    every: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange.origin, transactions.abortedAt(exchange.origin)),
-    call(call, connectionState, { clients }) {
+    anyApi: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange.origin, transactions.abortedAt(exchange.origin)),
+    requestFinished(call, connectionState, { clients }) {
       if (!apiNames.has(call.apiKey)) tracer.unknown(call, connectionState.origin(clients, call, call.first));
     },
     gap: ({ connection }) => tracer.gap(connection),
@@ -22,9 +22,10 @@ export function stepReader(tracer: Tracer): Reader {
 }
 
 /**
- * Reads the transactions of all clients, since one client may abort another's transaction. Skips a Produce that an earlier reader has read.
+ * Reads the transactions of all clients, since one client may abort another's transaction. Skips a Produce that an earlier handler has
+ * read.
  */
-export const transactionsOnly: Reader = {
+export const transactionsOnly: Handler = {
   ...transactions,
   Produce(exchange, model) {
     if (exchange.requestOutline?.transactionalId && !model.transactions.hasRead(exchange.origin)) readProduce(exchange, model, false);
@@ -33,29 +34,29 @@ export const transactionsOnly: Reader = {
 
 /**
  * Reads the facts that steps state besides their own exchanges: which connections are Kafka, and the life cycles and group memberships of
- * the clients for which `isTraced` is true. `allReaders` includes all of this.
+ * the clients for which `isTraced` is true. `allHandlers` includes all of this.
  */
-export function contextReader(isTraced: (client: Client) => boolean): Reader {
+export function contextHandler(isTraced: (client: Client) => boolean): Handler {
   const ifTraced =
-    (read: Read): Read =>
+    (hook: ExchangeHook): ExchangeHook =>
     (exchange, model) => {
-      if (isTraced(exchange.origin.client)) read(exchange, model);
+      if (isTraced(exchange.origin.client)) hook(exchange, model);
     };
   return {
-    ...Object.fromEntries(Object.entries(groupMembers).map(([api, read]) => [api, ifTraced(read as Read)])),
+    ...Object.fromEntries(Object.entries(groupMembers).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)])),
     ...lifeCycles,
-    every(exchange, model) {
-      if (isTraced(exchange.origin.client)) lifeCycles.every(exchange, model);
+    anyApi(exchange, model) {
+      if (isTraced(exchange.origin.client)) lifeCycles.anyApi(exchange, model);
     },
     // Any client may remove a member.
     LeaveGroup(exchange, model) {
       groupMembers.LeaveGroup?.(exchange, model);
       lifeCycles.LeaveGroup(exchange);
     },
-    call({ apiKey, response }, { server }, { servers }) {
+    requestFinished({ apiKey, response }, { server }, { servers }) {
       if (response !== null && !servers.states.has(server)) servers.responded(server, apiKey, response.first);
     },
-    watch(watched, model) {
+    watchConnections(watched, model) {
       model.connections.watched = watched;
     },
     tls: (...given) => connections.tls?.(...given),

@@ -3,13 +3,13 @@ import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { Model } from '../model/model.ts';
 import type { ProducerOfId } from '../model/transaction.ts';
-import type { Api, ReadExchange, Reader } from './reader.ts';
+import type { Api, Handler, ReadExchange } from './handler.ts';
 
 const CONCURRENT_TRANSACTIONS = 51;
 const redirects = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
 
-/** When transactions begin, and who ends them. The readers of Produce and Fetch add their batches and markers. */
-export const transactions: Reader = {
+/** When transactions begin, and who ends them. The handlers of Produce and Fetch add their batches and markers. */
+export const transactions: Handler = {
   InitProducerId(exchange, model) {
     const { origin, request } = exchange;
     if (!request?.transactionalId) return;

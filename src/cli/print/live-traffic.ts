@@ -1,6 +1,6 @@
 import { hiddenProblems } from '../../analysis/queries/findings.ts';
 import { newestFindingRows } from '../../analysis/queries/newest-findings.ts';
-import { allReaders } from '../../analysis/read/index.ts';
+import { allHandlers } from '../../analysis/read/index.ts';
 import type { ReadSettings } from '../../library/settings.ts';
 import { trafficAnswer } from '../../library/traffic.ts';
 import { Cells } from '../../output/tables/cells.ts';
@@ -18,7 +18,7 @@ import { timeStyle } from './time-style.ts';
 export async function liveTraffic(settings: ReadSettings, parsed: AnswerArguments, run: Run) {
   const { redactor, streams } = run;
   const theme = await createTerminalTheme(parsed, streams);
-  const answer = trafficAnswer(settings, allReaders);
+  const answer = trafficAnswer(settings, allHandlers);
   const times = timeStyle(parsed, 'table');
   const view = new LiveView();
   function* redacted<Row extends object>(rows: Iterable<Row>): Generator<Row> {

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { connectionsOf, tcpConnections } from '../../../src/analysis/entities/connections.ts';
-import { allReaders } from '../../../src/analysis/read/index.ts';
+import { allHandlers } from '../../../src/analysis/read/index.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import { analysisPass } from '../../../src/library/answer.ts';
@@ -16,7 +16,7 @@ test('each connection has one outcome, and those with a request belong to their 
     { ...connectionOnPort('app', 4), syn: 'refused', closedAt: 4 },
     { ...connectionOnPort('app', 5), syn: 'ignored', closedAt: 5, retransmissions: 2 },
   );
-  const pass = analysisPass(new Scope(null), allReaders);
+  const pass = analysisPass(new Scope(null), allHandlers);
   const model = pass.observer.snapshot(await observe(captureInputs(capture), {}, pass));
   const outcomes = tcpConnections(model).map(({ outcome }) => outcome);
   t.deepEqual(outcomes, ['closed-by-client', 'closed-by-server', 'open', 'refused', 'unanswered']);

@@ -33,7 +33,7 @@ for (const [sessionLifetimeMs, errorCode, lifetimeMillis] of [
     const builder = new ModelBuilder(
       [
         {
-          every({ connectionState }) {
+          anyApi({ connectionState }) {
             told = connectionState.login?.lifetimeMillis;
           },
         },

@@ -7,8 +7,8 @@ import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { ConnectionState } from '../connection-state.ts';
+import type { Handler } from '../handler.ts';
 import { asksForAllTopics } from '../metadata.ts';
-import type { Reader } from '../reader.ts';
 
 /** What one connection has carried. */
 interface Use {
@@ -19,7 +19,7 @@ interface Use {
 }
 
 /** Reads how the chosen clients use the brokers. */
-export function clientDetails({ behaviours }: Details, choice: SubjectChoice, scope: Scope): Reader {
+export function clientDetails({ behaviours }: Details, choice: SubjectChoice, scope: Scope): Handler {
   /** The response to the latest Fetch of a connection that the broker held. */
   const heldUntil = new WeakMap<ConnectionState, PacketPosition>();
   const uses = new WeakMap<ConnectionState, Use>();
@@ -42,7 +42,7 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
   return {
     readsMalformed: true,
 
-    every({ origin }) {
+    anyApi({ origin }) {
       if (origin.responseState === 'answered') behaviourOf(origin)?.answered(origin);
     },
 

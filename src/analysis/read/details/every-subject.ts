@@ -1,7 +1,7 @@
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
-import type { Reader } from '../reader.ts';
+import type { Handler } from '../handler.ts';
 import { clientDetails } from './clients.ts';
 import { fetchDetails } from './fetches.ts';
 import { memberDetails } from './members.ts';
@@ -11,9 +11,9 @@ import { replicaDetails } from './replicas.ts';
 import { requestDetails } from './requests.ts';
 
 /** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
-export function everySubjectReaders(details: Details, scope: Scope): Reader[] {
+export function everySubjectHandlers(details: Details, scope: Scope): Handler[] {
   const choice = new EverySubject(scope.model);
   return [requestDetails, nodeDetails, replicaDetails, serverErrors, clientDetails, partitionDetails, fetchDetails, memberDetails].map(
-    (readerOf) => readerOf(details, choice, scope),
+    (handlerOf) => handlerOf(details, choice, scope),
   );
 }

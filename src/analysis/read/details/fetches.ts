@@ -3,10 +3,10 @@ import type { Details } from '../../model/details/details.ts';
 import type { ClientOffsets } from '../../model/details/partitions.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import type { Reader } from '../reader.ts';
+import type { Handler } from '../handler.ts';
 
 /** Reads where the subject's consumers began and how far they got. */
-export function fetchDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Reader {
+export function fetchDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
   return {
     partitions: {
       requested(event) {

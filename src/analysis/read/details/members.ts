@@ -5,14 +5,14 @@ import type { Details } from '../../model/details/details.ts';
 import { MemberActivity } from '../../model/details/member-activity.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import type { ReadExchange, Reader } from '../reader.ts';
+import type { Handler, ReadExchange } from '../handler.ts';
 
 type HeartbeatApi = 'Heartbeat' | `${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`;
 type JoinApi = 'JoinGroup' | 'SyncGroup';
 type CommitApi = 'OffsetCommit' | 'TxnOffsetCommit';
 
-/** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the reader of members. */
-export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Reader {
+/** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the handler of members. */
+export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Handler {
   function activityOf({ origin, request, response }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
     if (request === null || !choice.hasResource(GROUP, request.groupId) || !scope.overlaps(origin.first, null)) return undefined;
     const memberId = request.memberId || (response !== null && 'memberId' in response && response.memberId);

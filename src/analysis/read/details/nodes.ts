@@ -5,7 +5,7 @@ import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { errors } from '../errors.ts';
-import type { Reader } from '../reader.ts';
+import type { Handler } from '../handler.ts';
 
 /** `EndpointType.CONTROLLER` (KIP-919) */
 const CONTROLLERS = 2;
@@ -14,7 +14,7 @@ const CONTROLLERS = 2;
 const known = (bytes = -1) => (bytes < 0 || bytes >= 2 ** 63 ? null : bytes);
 
 /** Reads which brokers a cluster lists, and their disks. */
-export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Reader {
+export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Handler {
   const timeOf = ({ first, last }: Origin) => (scope.overlaps(first, null) ? last : null);
   return {
     readsMalformed: true,
@@ -46,13 +46,13 @@ export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: S
 }
 
 /** Counts the errors again for each server, since the model's episodes span the brokers of a cluster. */
-export function serverErrors(details: Details, _choice: SubjectChoice, scope: Scope): Reader {
+export function serverErrors(details: Details, _choice: SubjectChoice, scope: Scope): Handler {
   const counts = emptyCounts(scope.model);
   counts.errors.separatesServers = true;
   details.errorsByServer = counts.errors;
   return {
-    every(exchange, model) {
-      if (scope.overlaps(exchange.origin.first)) errors.every?.(exchange, model, counts);
+    anyApi(exchange, model) {
+      if (scope.overlaps(exchange.origin.first)) errors.anyApi?.(exchange, model, counts);
     },
   };
 }

@@ -5,8 +5,8 @@ import type { PartitionEvent } from '../../model/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { fetchedOffsets } from '../commits.ts';
+import type { Handler } from '../handler.ts';
 import { ByPartition } from '../partitions.ts';
-import type { Reader } from '../reader.ts';
 
 /** By `ListOffsetsRequest.LATEST_TIMESTAMP` and `EARLIEST_TIMESTAMP`. */
 const listedKinds = new Map<number, OffsetKind>([
@@ -15,7 +15,7 @@ const listedKinds = new Map<number, OffsetKind>([
 ]);
 
 /** Reads what the subject's producers sent, which offsets its clients were told, and the sizes of its partitions. */
-export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Reader {
+export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
   function told(event: PartitionEvent, kind: OffsetKind, offset: number): void {
     const { origin } = event;
     if (scope.overlaps(origin.first)) details.offsetsOf(event).told[kind] ??= { offset, origin };

@@ -7,14 +7,14 @@ import type { Details } from '../../model/details/details.ts';
 import type { RecordTally } from '../../model/details/record-counts.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { Handler, ReadExchange } from '../handler.ts';
 import { batchesOf } from '../partitions.ts';
-import type { ReadExchange, Reader } from '../reader.ts';
 
 /** A longer key is told apart from others by its length, its CRC and this many of its last bytes. */
 const WHOLE_KEY_BYTES = 40;
 
 /** Counts the keys and values in the records of the chosen topic. Fetched records are read only until a producer is seen. */
-export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Reader {
+export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Handler {
   let hasWrites = false;
 
   function inspect({ origin, decoded }: ReadExchange, message: Decoded, partition: number, entry: number, tally: RecordTally): void {

@@ -3,11 +3,11 @@ import type { Details } from '../../model/details/details.ts';
 import type { PartitionEvent } from '../../model/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { Handler, ReadExchange } from '../handler.ts';
 import { ByPartition } from '../partitions.ts';
-import type { ReadExchange, Reader } from '../reader.ts';
 
 /** Reads how followers copy the chosen topics, or for a broker all topics, and which partitions are being reassigned. Must come after `fetches`. */
-export function replicaDetails({ replicas }: Details, choice: SubjectChoice, scope: Scope): Reader {
+export function replicaDetails({ replicas }: Details, choice: SubjectChoice, scope: Scope): Handler {
   const isChosen = (topic: string) => choice.asksFor(BROKER) || choice.hasTopic(topic);
   const byName = ({ origin, topic, partition }: PartitionEvent) => ({ origin, topic: scope.model.topics.name(topic), partition });
   /** Negative for a consumer, and after the time window. */

@@ -7,14 +7,14 @@ import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { ConnectionState } from '../connection-state.ts';
 import { GROUP_KEY } from '../errors.ts';
+import type { Handler } from '../handler.ts';
 import { asksForAllTopics } from '../metadata.ts';
-import type { Reader } from '../reader.ts';
 
 /** A cheaper replacement for {@link requestDetails}: counts the requests by client, server and API, and records nothing else. */
-export function requestCounts({ requests }: Details, _choice: SubjectChoice, scope: Scope): Reader {
+export function requestCounts({ requests }: Details, _choice: SubjectChoice, scope: Scope): Handler {
   const usagesByConnection = new WeakMap<ConnectionState, (ApiUsage | undefined)[]>();
   return {
-    call(call, connectionState, { clients }) {
+    requestFinished(call, connectionState, { clients }) {
       const origin = connectionState.origin(clients, call, call.first);
       if (!scope.overlaps(call.first)) return;
       const usages = interned(usagesByConnection, connectionState, () => []);
@@ -31,7 +31,7 @@ function cachedUsage(origin: Origin, byApiKey: (ApiUsage | undefined)[], request
 }
 
 /** Counts the requests of each client, and notes what came before each error and each close. */
-export function requestDetails({ requests, topics, coordinators }: Details, choice: SubjectChoice, scope: Scope): Reader {
+export function requestDetails({ requests, topics, coordinators }: Details, choice: SubjectChoice, scope: Scope): Handler {
   const logs = new WeakMap<ConnectionState, ConnectionLog>();
   /** The log of the latest call, which comes right before its exchange; null if that call isn't counted. */
   let current: ConnectionLog | null = null;
@@ -46,7 +46,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   return {
     readsMalformed: true,
 
-    call(call, connectionState, { clients }) {
+    requestFinished(call, connectionState, { clients }) {
       const { first } = call;
       const origin = connectionState.origin(clients, call, first);
       current = null;
@@ -58,7 +58,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
       current.sent(call, usage, call.requestBytes - SIZE_PREFIX_BYTES);
     },
 
-    every({ origin, decoded: { response }, requestOutline, responseOutline }) {
+    anyApi({ origin, decoded: { response }, requestOutline, responseOutline }) {
       const request = current?.latest;
       if (request?.call.first.number !== origin.first.number) return;
       if (requestOutline !== null) {

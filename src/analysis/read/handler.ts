@@ -19,7 +19,7 @@ import type { FetchedPartition, ProducedPartition, RequestedPartition } from './
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
-/** An exchange as a reader gets it. It is valid only during the call; only `origin` may be kept. */
+/** An exchange as a handler gets it. It is valid only during the call; only `origin` may be kept. */
 export class ReadExchange<Name extends Api = Api> {
   // Only declared: field initializers would cost a call for each exchange.
   declare readonly origin: Origin;
@@ -62,38 +62,38 @@ export function isMalformed(message: Decoded | null, frame: Frame | null): boole
 type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 /**
- * `counts` is given only to the readers of filtered-counts.ts, when they see an exchange a second time. They then write to `counts`, and
- * otherwise to the model's own counts. Only the readers of Produce and Fetch use `partitions`.
+ * `counts` is given only to the handlers of filtered-counts.ts, when they see an exchange a second time. They then write to `counts`, and
+ * otherwise to the model's own counts. Only the handlers of Produce and Fetch use `partitions`.
  */
-export type Read<Name extends Api = Api> = (
+export type ExchangeHook<Name extends Api = Api> = (
   exchange: ReadExchange<Name>,
   model: Model,
   counts?: CountingStores,
-  partitions?: PartitionReader,
+  partitions?: PartitionHandler,
 ) => void;
 
-export type ReadPartition<Event> = (event: Event, exchange: ReadExchange, model: Model) => void;
+export type PartitionHook<Event> = (event: Event, exchange: ReadExchange, model: Model) => void;
 
-/** produce.ts and fetch.ts walk each message once, and pass its partitions to the readers that need them too. */
-export interface PartitionReader {
+/** produce.ts and fetch.ts walk each message once, and pass its partitions to the handlers that need them too. */
+export interface PartitionHandler {
   /** A partition of a Produce request, with its result. */
-  readonly produced?: ReadPartition<ProducedPartition> | undefined;
+  readonly produced?: PartitionHook<ProducedPartition> | undefined;
   /** A partition of a consumer's Fetch request. */
-  readonly requested?: ReadPartition<RequestedPartition> | undefined;
+  readonly requested?: PartitionHook<RequestedPartition> | undefined;
   /** A partition of a Fetch response. */
-  readonly fetched?: ReadPartition<FetchedPartition> | undefined;
+  readonly fetched?: PartitionHook<FetchedPartition> | undefined;
 }
 
-/** Turns the exchanges of some APIs, in any version, into events of the model. `every` is called for the exchanges of all APIs. */
-export type Reader = { readonly [Name in Api]?: Read<Name> } & {
-  readonly partitions?: PartitionReader;
-  readonly every?: Read;
-  /** The reader also gets the messages that don't match their schema. Set this only if no finding depends on what it reads from them. */
+/** Turns the exchanges of some APIs, in any version, into events of the model. `anyApi` is called for the exchanges of all APIs. */
+export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
+  readonly partitions?: PartitionHandler;
+  readonly anyApi?: ExchangeHook;
+  /** The handler also gets the messages that don't match their schema. Set this only if no finding depends on what it reads from them. */
   readonly readsMalformed?: true;
   /** Whether the next frame of this API must keep its records, instead of only their batch headers. */
   readonly readsRecords?: (apiKey: number) => boolean;
   /** Called when a request begins. `first` is valid only during the call. */
-  readonly request?: (
+  readonly requestStarted?: (
     apiKey: number,
     clientId: Uint8Array | null,
     first: PacketPosition,
@@ -104,7 +104,7 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   /**
    * Called when a request gets its response or is declared unanswered, even if it can't be decoded. Comes before the request's exchange.
    */
-  readonly call?: (call: Call, connectionState: ConnectionState, model: Model, counts?: CountingStores) => void;
+  readonly requestFinished?: (call: Call, connectionState: ConnectionState, model: Model, counts?: CountingStores) => void;
   /** Bytes of a connection are missing. */
   readonly gap?: (connectionState: ConnectionState, model: Model) => void;
   /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */
@@ -113,25 +113,25 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   readonly closed?: (connection: KafkaConnection, closing: Closing, connectionState: ConnectionState, model: Model) => void;
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
-  readonly watch?: (watched: WatchedConnections, model: Model) => void;
+  readonly watchConnections?: (watched: WatchedConnections, model: Model) => void;
   /** Called for the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
-  readonly metadataLog?: Read<'Fetch' | 'FetchSnapshot'>;
+  readonly metadataLog?: ExchangeHook<'Fetch' | 'FetchSnapshot'>;
 };
 
-/** The function of a reader for one API. */
-export function readOf(reader: Reader, apiKey: number): Read | undefined {
-  return reader[apiNames.get(apiKey) as Api] as Read | undefined;
+/** The hook of a handler for one API. */
+export function hookOf(handler: Handler, apiKey: number): ExchangeHook | undefined {
+  return handler[apiNames.get(apiKey) as Api] as ExchangeHook | undefined;
 }
 
-/** Lets a reader read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
-export function forwardedTo(reader: Reader): Read<'Envelope'> {
+/** Lets a handler read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
+export function forwardedTo(handler: Handler): ExchangeHook<'Envelope'> {
   return ({ origin, decoded, connectionState }, model) => {
     const { forwarded } = decoded;
-    const read = forwarded && readOf(reader, forwarded.apiKey);
-    if (!read) return;
+    const hook = forwarded && hookOf(handler, forwarded.apiKey);
+    if (!hook) return;
     const { apiKey, clientId, clientAddress, principal } = forwarded;
     const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
     const client = model.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
-    read(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, connectionState, forwarded), model);
+    hook(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, connectionState, forwarded), model);
   };
 }
