@@ -30,7 +30,7 @@ export function groupAt(model: Model, id: string, server: Server): Group {
 }
 
 /** The group in which the sender of a request reads its topic; null where the capture shows none or several. */
-export function groupOfReader(model: Model, { origin, topic }: Pick<PartitionEvent, 'origin' | 'topic'>): Group | null {
+export function groupOfConsumer(model: Model, { origin, topic }: Pick<PartitionEvent, 'origin' | 'topic'>): Group | null {
   const id = model.groups.groupOf(origin.client, topic, origin.server);
   return id === null ? null : groupAt(model, id, origin.server);
 }

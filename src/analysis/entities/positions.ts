@@ -4,7 +4,7 @@ import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts
 import type { GroupStart as StoredStart } from '../model/group-starts.ts';
 import { derived, type Model } from '../model/model.ts';
 import { brokerAt } from './brokers.ts';
-import { type Group, groupOfReader } from './groups.ts';
+import { type Group, groupOfConsumer } from './groups.ts';
 import { type InPartition, inPartition, type Partition, type Topic, withPartition } from './topics.ts';
 
 /** A consumer's request for a partition. */
@@ -27,14 +27,14 @@ export const positionsOf = derived((model): FetchPosition[] => {
   const stored = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
   return stored.map((position) => {
     const { origin, nameOrId: topic } = position;
-    return Object.assign(withPartition(model, position, origin.server), { group: groupOfReader(model, { origin, topic }) });
+    return Object.assign(withPartition(model, position, origin.server), { group: groupOfConsumer(model, { origin, topic }) });
   });
 });
 
 export const positionsByClient = derived((model) => indexed(positionsOf(model), ({ origin }) => origin.client));
 
 export function groupStartsOf(model: Model): GroupStart[] {
-  return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfReader(model, start) }));
+  return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfConsumer(model, start) }));
 }
 
 /** The connections that fetch from each broker. */

@@ -7,7 +7,7 @@ import type { ListedState } from '../model/topics.ts';
 import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/traffic.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf, hasSeveralClusters, isOneCluster } from './brokers.ts';
-import { type Group, groupAt, groupOfReader } from './groups.ts';
+import { type Group, groupAt, groupOfConsumer } from './groups.ts';
 import { joinFlows, joinLogs, merged } from './traffic.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. One object for each. */
@@ -194,7 +194,7 @@ function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
 function resolvedFlow(model: Model, flow: StoredFlow): Flow {
   const { origin, role, shareGroup, nameOrId: topic } = flow;
   let group = shareGroup === null ? null : groupAt(model, shareGroup, origin.server);
-  if (role === 'consumer') group ??= groupOfReader(model, { origin, topic });
+  if (role === 'consumer') group ??= groupOfConsumer(model, { origin, topic });
   return Object.assign(flow, { topic: topicAt(model, topic, origin.server), group });
 }
 

@@ -85,7 +85,7 @@ export function serviceCell(
 }
 
 /** A service's name in a statement about its reads, where the topic that it writes to would be taken for the one that it reads. */
-export function readerName(model: Model, { clients, name }: Service<unknown>): Message {
+export function consumerName(model: Model, { clients, name }: Service<unknown>): Message {
   const [first] = clients;
   if (workOf(model, first)?.kind !== 'topic') return name;
   const hasOtherHosts = clients.some(({ host }) => host !== first.host);

@@ -5,7 +5,7 @@ import type { Client } from '../../origin/origin.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import * as say from '../findings/say.ts';
-import { byService, readerName, type Service, serviceOf } from '../findings/services.ts';
+import { byService, consumerName, type Service, serviceOf } from '../findings/services.ts';
 import type { ClientLoad } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import { hostText } from './host-text.ts';
@@ -40,7 +40,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
       const parts = own.toSorted((one, other) => other.amount - one.amount) as NonEmpty<Part>;
       // Only the instances that used the API are named.
       const [users] = byService(model, parts, ({ client }) => client) as NonEmpty<Service<Part>>;
-      const name = message`${apiKey === FETCH ? readerName(model, users) : users.name}${mainInstance(parts, amount)}`;
+      const name = message`${apiKey === FETCH ? consumerName(model, users) : users.name}${mainInstance(parts, amount)}`;
       const row: LoadRow = {
         type: 'load',
         measure,

@@ -199,7 +199,7 @@ const readsOnly = (clientId: string, partition: number) =>
 const onOtherHost = { ...connectionOnPort('writer', 8, writes(1, 0)), client: '10.7.7.7:40000' };
 const toOtherBroker = { ...connectionOnPort('broker-1', 6, leaders(1, 1, 2)), client: '10.0.0.1:40000', server: '10.0.0.2:9092' };
 
-const readers: Record<string, [connections: ScriptedConnection[], isPartial: boolean]> = {
+const consumers: Record<string, [connections: ScriptedConnection[], isPartial: boolean]> = {
   'the same broker leads the other partition': [[exporter(leaders(0, 1, 1)), onOtherHost], true],
   "the capture is of the reader's host": [[exporter(leaders(0, 1, 2))], true],
   "the capture lacks the other partition's leader": [[exporter(leaders(0, 1, 2)), onOtherHost], false],
@@ -207,7 +207,7 @@ const readers: Record<string, [connections: ScriptedConnection[], isPartial: boo
   'another reader takes the other partition': [[exporter(leaders(0, 1, 1)), readsOnly('second', 1)], false],
 };
 
-for (const [title, [connections, isPartial]] of Object.entries(readers)) {
+for (const [title, [connections, isPartial]] of Object.entries(consumers)) {
   test.serial(`a reader of one of two partitions is ${isPartial ? '' : 'not '}pointed out if ${title}`, async (t) => {
     const shown = textOf(await page(t, ['--topic', 'orders'], readsOnly('first', 0), ...connections), 'Readers');
     t.is(

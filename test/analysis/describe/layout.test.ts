@@ -78,7 +78,7 @@ function printed(width: number, rows: readonly (readonly string[])[], extras: Ex
   return text.trimEnd().split('\n').slice(1);
 }
 
-const reader = ['pdf-worker', 'snappy', 'pdf-makers', '530'];
+const consumer = ['pdf-worker', 'snappy', 'pdf-makers', '530'];
 const withoutCodec = ['  client      group       group lag', '  pdf-worker  pdf-makers        530'];
 const layouts = [
   ['omits the extra column', 'omitted', 39, withoutCodec],
@@ -93,11 +93,11 @@ const layouts = [
 ] as const;
 
 for (const [what, extras, width, lines] of layouts)
-  test(`a table that is too wide ${what} at ${width} columns`, (t) => t.deepEqual(printed(width, [reader], extras), [...lines]));
+  test(`a table that is too wide ${what} at ${width} columns`, (t) => t.deepEqual(printed(width, [consumer], extras), [...lines]));
 
 test('a name that is too long for its column goes below its row, whole', (t) => {
   const group = 'connect-cluster-of-the-billing-department';
-  const lines = printed(60, [reader, ['sink', 'none', group, '0']]);
+  const lines = printed(60, [consumer, ['sink', 'none', group, '0']]);
   t.regex(lines.at(-2) ?? '', /^ {2}sink +none +below +0$/);
   t.is(lines.at(-1), `      group: ${group}`);
 });

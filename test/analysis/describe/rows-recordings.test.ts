@@ -58,10 +58,10 @@ async function checkTopic(t: ExecutionContext, file: string, topic: string, traf
       t.regex(cell, new RegExp(` \\(${group.partitionsKnown} (of ${group.partitions} )?partition`));
   }
   const reads = traffic('flow').filter((row) => isOwn(row) && row.role === 'consumer');
-  const [readers, fetched] = [tableOf(page, 'Readers'), sumOf(reads, ({ records }) => records ?? 0)];
+  const [consumers, fetched] = [tableOf(page, 'Readers'), sumOf(reads, ({ records }) => records ?? 0)];
   // A topic's page decodes records, and so stops at the first gap in a response. `traffic` skips to the next batch header.
-  if (readers.some((row) => row['records']?.startsWith('≥'))) t.true(totalOf(readers, 'records') <= fetched);
-  else if (reads.length > 0) t.is(totalOf(readers, 'records'), fetched);
+  if (consumers.some((row) => row['records']?.startsWith('≥'))) t.true(totalOf(consumers, 'records') <= fetched);
+  else if (reads.length > 0) t.is(totalOf(consumers, 'records'), fetched);
   for (const row of tableOf(page, 'Writers'))
     t.true(
       sumOf(['acknowledged', 'refused', 'refused, then retried'], (heading) => totalOf([row], heading)) <= totalOf([row], 'sent'),

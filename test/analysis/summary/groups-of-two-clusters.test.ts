@@ -76,8 +76,8 @@ test('the same epoch of a group in two clusters is two rebalances', async (t) =>
 
 test('a member of a group in one cluster does not read for that group in another', async (t) => {
   const groupRead = async (secondId: string) => {
-    const reader = atSecondServer(connectionOnPort('app', 1, reads(2, 0, 10, 10)));
-    const rows = await summary(captureOf(connectionOnPort('app', 0, heartbeat(1)), reader, ...clusters(secondId, 0)));
+    const consumer = atSecondServer(connectionOnPort('app', 1, reads(2, 0, 10, 10)));
+    const rows = await summary(captureOf(connectionOnPort('app', 0, heartbeat(1)), consumer, ...clusters(secondId, 0)));
     return rows.flatMap((row) => (row.type === 'profile' ? row.reads.map(({ group }) => group) : []));
   };
   t.deepEqual([await groupRead('cluster-a'), await groupRead('cluster-b')], [['billing'], [null]]);

@@ -31,7 +31,7 @@ async function abortedIn(connections: readonly ScriptedConnection[], filter: Fil
 
 const NOT_COORDINATOR = 16;
 
-const reader = (...script: ReturnType<typeof read>[]) => connectionOnPort('reader', 1, ...script);
+const consumer = (...script: ReturnType<typeof read>[]) => connectionOnPort('reader', 1, ...script);
 const broker = (...script: ReturnType<typeof markers>[]) => connectionOnPort('broker', 2, ...script);
 
 type Counts = [committed: number, aborted: number, timedOut: number, open: number];
@@ -76,14 +76,14 @@ const cases: Record<string, [connections: ScriptedConnection[], counts: Counts, 
     [1, 1, 0, 0],
     3,
   ],
-  'a late Fetch in place of EndTxn': [[job(write(1, 0), write(2, 4, 1)), reader(read(3, 0))], [0, 1, 0, 0], 3],
+  'a late Fetch in place of EndTxn': [[job(write(1, 0), write(2, 4, 1)), consumer(read(3, 0))], [0, 1, 0, 0], 3],
   'a late Fetch, where v1 does not separate two transactions': [
-    [job(write(1, 0), write(2, 4)), reader(read(3, 0, { markerEpoch: 0 }))],
+    [job(write(1, 0), write(2, 4)), consumer(read(3, 0, { markerEpoch: 0 }))],
     [0, 0, 0, 0],
     null,
   ],
   'a marker that comes before the response to its commit': [
-    [job(init(0), write(1, 0), { ...commit(12), takes: 1 }), reader(read(12.5, 0, { isAborted: false }))],
+    [job(init(0), write(1, 0), { ...commit(12), takes: 1 }), consumer(read(12.5, 0, { isAborted: false }))],
     [1, 0, 0, 0],
     0,
   ],
@@ -121,9 +121,9 @@ for (const [name, [connections, counts, records]] of Object.entries(cases)) {
 }
 
 test('only a consumer with read_committed is told which records are aborted', async (t) => {
-  t.like(await abortedIn([reader(read(1, 0), read(2, 4, { isAborted: false }))]), { consumer: 3, topic: null });
-  t.like(await abortedIn([reader(read(1, 0, { isAborted: false }))]), { consumer: 0 });
-  t.like(await abortedIn([reader(read(1, 0, { isolationLevel: 0 }))]), { consumer: null });
+  t.like(await abortedIn([consumer(read(1, 0), read(2, 4, { isAborted: false }))]), { consumer: 3, topic: null });
+  t.like(await abortedIn([consumer(read(1, 0, { isAborted: false }))]), { consumer: 0 });
+  t.like(await abortedIn([consumer(read(1, 0, { isolationLevel: 0 }))]), { consumer: null });
 });
 
 /** Ten transactions of three records and a marker. Those at offsets 0 and 20 are aborted. */
@@ -138,7 +138,7 @@ const uncommittedReads: Record<string, [script: ReturnType<typeof reads>[], abor
 
 for (const [name, [script, aborted]] of Object.entries(uncommittedReads)) {
   test(`the producer's aborts show what read_uncommitted got: ${name}`, async (t) => {
-    const model = await modelOf([tenTransactions, reader(...script)]);
+    const model = await modelOf([tenTransactions, consumer(...script)]);
     t.deepEqual(
       positionsOf(model).map((position) => abortedRecordsRead(model, position)),
       [aborted],
@@ -196,7 +196,7 @@ const traced: Record<string, [ScriptedConnection[], ...RegExp[]]> = {
     /CONCURRENT_TRANSACTIONS; 1 transaction with 3 records aborted$/m,
     /PRODUCER_FENCED; 1 transaction with 3 records aborted$/m,
   ],
-  'a consumer': [[reader(read(1, 0), read(2, 4, { isAborted: false }))], /→ 6 records \(3 aborted\) @0-7/],
+  'a consumer': [[consumer(read(1, 0), read(2, 4, { isAborted: false }))], /→ 6 records \(3 aborted\) @0-7/],
 };
 
 for (const [name, [connections, ...patterns]] of Object.entries(traced)) {

@@ -19,7 +19,7 @@ import {
 } from './commit-rhythm.ts';
 import { MIN_RECORDS } from './commit-stalls.ts';
 import { MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
-import { positionsOfGroup } from './readers.ts';
+import { positionsOfGroup } from './partition-consumers.ts';
 
 // Finds partitions whose records a consumer fetched but does not commit, while it commits its other partitions. Times are seconds since 1970.
 //

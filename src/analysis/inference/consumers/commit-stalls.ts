@@ -22,7 +22,7 @@ import {
   workedOnBacklog,
 } from './commit-rhythm.ts';
 import { grewAt, MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
-import { positionsOfGroup, startsIn } from './readers.ts';
+import { positionsOfGroup, startsIn } from './partition-consumers.ts';
 
 // Finds committed offsets that did not advance although records were waiting. Times are seconds since 1970, as in the model's series.
 //

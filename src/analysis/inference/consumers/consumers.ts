@@ -18,7 +18,7 @@ export const RESTART_SECONDS = 60;
 export const MAX_UNSEEN_MARKERS = 2;
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
-export function readerKey({ origin, partition }: Reading): string {
+export function consumerKey({ origin, partition }: Reading): string {
   return `${origin.client.serial} ${partition.index} ${partition.topic.likely.serial}`;
 }
 

@@ -64,7 +64,7 @@ function commitsVisibleUntil(model: Model, lag: CommittedOffset, end: number): n
   if (isCapturedAtCoordinator(model, lag)) return end;
   if (member !== null) return memberVisibleUntil(member, end);
   if (lag.member !== null || lag.committer === null) return 0;
-  return maxOf(fetchesByReader(model).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ origin }) =>
+  return maxOf(fetchesByConsumer(model).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ origin }) =>
     secondsOf(origin.last),
   );
 }
@@ -99,7 +99,7 @@ function memberVisibleUntil(member: Member, end: number): number {
   return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
 }
 
-const fetchesByReader = derived((model) => {
+const fetchesByConsumer = derived((model) => {
   const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
   return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic.serial}`);
 });

@@ -4,7 +4,7 @@ import { membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
-import { positionsOfGroup } from './readers.ts';
+import { positionsOfGroup } from './partition-consumers.ts';
 
 /**
  * If a group's consumers all started within the capture, and read nothing because its earlier commits equal the log ends: the number of

@@ -11,7 +11,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Service, serviceCell } from '../../findings/services.ts';
 import { isOverdue } from '../../inference/brokers/waits.ts';
-import { partialReadersOf } from '../../inference/consumers/partial-readers.ts';
+import { partialConsumersOf } from '../../inference/consumers/partial-consumers.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../model/details/partitions.ts';
 import { lossesIn } from '../losses.ts';
 import { factsOf } from '../profiles/client-facts.ts';
@@ -321,20 +321,20 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
         rows.some(discardedBy) &&
           plain('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
         inSeveral.length > 0 && message`a Fetch names no group, so the counts of ${say.clients(inSeveral)} are of several groups together`,
-        ...flows.map((flow) => partialReaderSentence(facts, flow)),
+        ...flows.map((flow) => partialConsumerSentence(facts, flow)),
       ],
     },
   );
 }
 
 /** Fetch positions cover the whole capture, so this is unknown for a time window. */
-function partialReaderSentence({ model, scope }: PageFacts, { origin: { client }, topic }: Flow): Message | undefined {
-  const reader = scope.filter === null ? partialReadersOf(model, topic).get(client) : undefined;
-  if (reader === undefined) return undefined;
+function partialConsumerSentence({ model, scope }: PageFacts, { origin: { client }, topic }: Flow): Message | undefined {
+  const consumer = scope.filter === null ? partialConsumersOf(model, topic).get(client) : undefined;
+  if (consumer === undefined) return undefined;
   const indexes = (all: readonly Partition[]) =>
     message`${say.plural(all.length, 'partition')} ${numberRanges(all.map(({ index }) => index))}`;
-  const reads = message`${say.clientOnHost(client)} fetches ${indexes(reader.fetched)} of ${say.topic(topic)}`;
-  return message`${reads}, which has ${say.counted(topic.partitionCount ?? 0, 'partition')}, but not ${indexes(reader.omitted)}`;
+  const reads = message`${say.clientOnHost(client)} fetches ${indexes(consumer.fetched)} of ${say.topic(topic)}`;
+  return message`${reads}, which has ${say.counted(topic.partitionCount ?? 0, 'partition')}, but not ${indexes(consumer.omitted)}`;
 }
 
 /** The records that a client read again, as in its profile. That covers the whole capture, so it is unknown for a time window. */

@@ -116,7 +116,7 @@ function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
   );
 }
 
-/** With `topic`, only the lag in that topic, since its page lists the readers. */
+/** With `topic`, only the lag in that topic, since its page lists the consumers. */
 export function groupSection(facts: PageFacts, groups: readonly Group[], topic?: Topic): Section {
   const { model } = facts;
   const isShown = (each: Topic) => topic === undefined || each.likely === topic.likely;

@@ -19,7 +19,7 @@ import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } fro
 import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from './table.ts';
 import { hasTransactions, partitionsOf } from './topic-sections.ts';
 
-/** What one group, or the readers without a group, did in one partition. */
+/** What one group, or the consumers without a group, did in one partition. */
 interface Progress {
   readonly group: Group | null;
   readonly partition: Partition;
@@ -53,7 +53,7 @@ export function offsetSection(
     ({ values }) => values,
   ).map((same) => ({ indexes: same.map(({ index }) => index), ...same[0].values }));
   const isShared = reads.some(({ shareGroup }) => shareGroup !== null) || all.some(({ position }) => position && !isCommitted(position));
-  const readers = new Set(reads.map(({ origin }) => origin.client));
+  const consumers = new Set(reads.map(({ origin }) => origin.client));
   const positions = unique(all, ({ partition }) => partition).flatMap((partition) => facts.positions.get(partition) ?? []);
   const committed = all.flatMap(({ position }) => (position && isCommitted(position) ? position : []));
   const markers = sumOf(rows, (row) => row.markers * row.indexes.length);
@@ -114,7 +114,7 @@ export function offsetSection(
           message`without commits, the capture shows what was fetched, but not whether the application keeps up with it`,
         ...offsetSentences(
           facts,
-          positions.filter(({ origin }) => readers.has(origin.client)),
+          positions.filter(({ origin }) => consumers.has(origin.client)),
           committed,
         ),
       ],

@@ -17,7 +17,7 @@ import type { Reading } from './readings.ts';
 /** A consumer that fetches an offset twice may just have been restarted. */
 const MIN_REREADS = 3;
 
-/** What a table of offsets can't show: where readers and committed offsets went back, or jumped. */
+/** What a table of offsets can't show: where consumers and committed offsets went back, or jumped. */
 export function offsetSentences(facts: PageFacts, positions: readonly FetchPosition[], offsets: readonly CommittedOffset[]): Sentences {
   return [
     rereadSentence(facts, positions),

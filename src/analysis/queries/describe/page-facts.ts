@@ -25,7 +25,7 @@ import {
   type Topic,
   topicAt,
 } from '../../entities/topics.ts';
-import { groupsOfFlow } from '../../inference/consumers/reader-groups.ts';
+import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';

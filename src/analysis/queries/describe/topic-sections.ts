@@ -164,10 +164,10 @@ function stateSentences(facts: PageFacts, topic: Topic, partitions: readonly Par
   ];
 }
 
-/** The totals, where there are several writers or readers to add up. */
+/** The totals, where there are several producers or consumers to add up. */
 export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Section {
-  const [writers = [], readers = []] = (['producer', 'consumer'] as const).map((wanted) => flows.filter(({ role }) => role === wanted));
-  if (writers.length < 2 && readers.length < 2) return { title: 'Records' };
+  const [writers = [], consumers = []] = (['producer', 'consumer'] as const).map((wanted) => flows.filter(({ role }) => role === wanted));
+  if (writers.length < 2 && consumers.length < 2) return { title: 'Records' };
   const sent = sentToTopics(facts, [topic.likely]).filter((each) => each.topic === topic);
   const isUndercounted = sent.length === 0 || writers.some((flow) => facts.isUndercounted(flow));
   const sum = (member: 'records' | 'acknowledged') => () =>
@@ -189,7 +189,7 @@ export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Fl
       quantityColumn(facts, 'sent', sum('records')),
       writers.some(({ acks }) => acks !== 0) && quantityColumn(facts, 'acknowledged', sum('acknowledged')),
       writers.length > 0 && quantityColumn(facts, 'appended', () => appended),
-      quantityColumn(facts, 'fetched (sum of all readers)', () => volumeOf(facts, readers, 'consumer', 'records')),
+      quantityColumn(facts, 'fetched (sum of all readers)', () => volumeOf(facts, consumers, 'consumer', 'records')),
     ],
   );
 }

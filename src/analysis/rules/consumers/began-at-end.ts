@@ -7,7 +7,7 @@ import { type FetchPosition, type GroupStart, groupStartsOf } from '../../entiti
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { positionsOfReader } from '../../inference/consumers/readers.ts';
+import { positionsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { groupConfigAt } from './shared/share-groups.ts';
@@ -50,7 +50,7 @@ export const beganAtEnd: Rule = {
 function skipsRecords(model: Model, start: GroupStart): boolean {
   const { origin, partition, end } = start;
   if (end === null || end <= (partition.log?.logStartOffset ?? 0)) return false;
-  const positions = positionsOfReader(model, start).filter((each) => isAfter(each.origin.first, origin.first));
+  const positions = positionsOfConsumer(model, start).filter((each) => isAfter(each.origin.first, origin.first));
   return (positions[0]?.firstOffset ?? -1) >= end && !positions.some((position) => hasReadBelow(position, end));
 }
 

@@ -3,7 +3,7 @@ import { message } from '../../../contract/message.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { positionsOfGroup } from '../../inference/consumers/readers.ts';
+import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';

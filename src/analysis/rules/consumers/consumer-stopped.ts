@@ -14,7 +14,7 @@ import { memberName } from '../../findings/wording/member-name.ts';
 import { fixedDelay, isMuchShorter, lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
-import { positionsOfGroup } from '../../inference/consumers/readers.ts';
+import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
 import { wouldShow, wouldShowResponse } from '../../inference/coverage.ts';
 import type { StableOffsetWait } from '../../model/fetch-position.ts';
 import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';

@@ -15,8 +15,8 @@ import { offsetsInPartitions, type PartitionOffset } from '../../findings/wordin
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { type CommitBlock, commitBlocksOf } from '../../inference/consumers/commit-blocks.ts';
 import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
-import { RESTART_SECONDS, readerKey } from '../../inference/consumers/consumers.ts';
-import { lagsOfReader, positionsOfGroup, positionsOfReader } from '../../inference/consumers/readers.ts';
+import { consumerKey, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { lagsOfConsumer, positionsOfConsumer, positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
 import type { Reread } from '../../model/fetch-position.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
@@ -80,15 +80,17 @@ function* seekingBack(model: Model): Generator<Stuck> {
   const rereads = positionsOf(model)
     .filter(({ reread }) => reread !== null)
     .flatMap((position) => [position.longestReread, position.reread].flatMap((reread) => (reread ? { ...reread, position } : [])));
-  for (const same of grouped(rereads, ({ position, offset }) => [readerKey(position), offset]).flatMap(byProcess)) {
+  for (const same of grouped(rereads, ({ position, offset }) => [consumerKey(position), offset]).flatMap(byProcess)) {
     const count = sumOf(same, (each) => each.count);
     if (count < MIN_READS) continue;
     const { position, offset } = same.at(-1) ?? same[0];
     const { first, last } = spanOf(same);
     const pause = longestPause({ first, last, count });
     const isOwn = (other: FetchPosition) => other === position || isAfter(other.origin.first, last);
-    const hasReadOn = positionsOfReader(model, position).some((other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause);
-    const lags = lagsOfReader(model, position);
+    const hasReadOn = positionsOfConsumer(model, position).some(
+      (other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause,
+    );
+    const lags = lagsOfConsumer(model, position);
     const lag = lags.length === 1 ? lags[0] : committedAt(lags, offset, last);
     const group = lag?.group ?? position.group;
     const isReload = model.fetchers.timesListed(position.origin.client, position.partition.index, offset) >= count / 3;
@@ -132,7 +134,7 @@ function* restarting(model: Model): Generator<Stuck> {
   const repeated = [...indexed(served, ({ topic }) => topic).values()]
     .flatMap((same) => (same.length < MIN_STARTS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
     .filter(({ length }) => length >= MIN_STARTS);
-  const lagOf = (position: FetchPosition) => committedAt(lagsOfReader(model, position), position.firstOffset, position.origin.last);
+  const lagOf = (position: FetchPosition) => committedAt(lagsOfConsumer(model, position), position.firstOffset, position.origin.last);
   for (const [lag, same] of repeated.flatMap((alike) => [...indexed(alike, lagOf)])) {
     if (lag === undefined) continue;
     const position = same.at(-1) ?? same[0];

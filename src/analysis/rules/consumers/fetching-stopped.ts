@@ -11,7 +11,7 @@ import * as say from '../../findings/say.ts';
 import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
 import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
-import { lagsOfReader, startsIn } from '../../inference/consumers/readers.ts';
+import { lagsOfConsumer, startsIn } from '../../inference/consumers/partition-consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -70,13 +70,14 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
   if (awaitsResponse(model, position, (from + to) / 2)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
-  if (lagsOfReader(model, position).length > 0 || mayBeReassigned(model, position, secondsAt(lastRead))) return null;
+  if (lagsOfConsumer(model, position).length > 0 || mayBeReassigned(model, position, secondsAt(lastRead))) return null;
   return { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
 }
 
 /**
- * Whether the topic is a changelog to which the reader's host writes. A stream processor reads it only to restore its state. Faust and Kafka
- * Streams end its name alike, and Streams restores with a client of its own (`ProcessorStateManager.storeChangelogTopic`, `ClientUtils`).
+ * Whether the topic is a changelog to which the consumer's host writes. A stream processor reads it only to restore its state. Faust and
+ * Kafka Streams end its name alike, and Streams restores with a client of its own (`ProcessorStateManager.storeChangelogTopic`,
+ * `ClientUtils`).
  */
 function isOwnChangelog({ origin: { client }, topic: { likely } }: FetchPosition): boolean {
   const isChangelog = likely.name.endsWith('-changelog') || Boolean(client.id?.endsWith('-restore-consumer'));

@@ -13,7 +13,7 @@ import { countClients } from '../../findings/harm.ts';
 import { aboutResource, type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { waitsByCause } from '../../inference/brokers/outages.ts';
-import { lagsOfReader } from '../../inference/consumers/readers.ts';
+import { lagsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { byTime, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
@@ -169,17 +169,17 @@ function* byFetches(model: Model): Generator<TopicLag> {
   for (const same of [...byClientId].flatMap(byProcess)) {
     const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
-    if (same.some((position) => lagsOfReader(model, position).some(({ commits }) => commits > 0))) continue;
+    if (same.some((position) => lagsOfConsumer(model, position).some(({ commits }) => commits > 0))) continue;
     // A consumer has another position in a partition after each change of its leader.
-    const partitions = grouped(same, ({ partition }) => partition).map(lagOfReader);
+    const partitions = grouped(same, ({ partition }) => partition).map(lagOfConsumer);
     // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
     if (partitions.some(({ lag }) => riseOf(lag) !== null))
       yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
   }
 }
 
-/** Between two responses, a reader lacks those records of the next response's lag that had already been written. */
-function lagOfReader(positions: NonEmpty<FetchPosition>): PartitionLag {
+/** Between two responses, a consumer lacks those records of the next response's lag that had already been written. */
+function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
   const { log } = positions[0].partition;
   const lag = positions.flatMap(lagAtFetches).sort(byTime);
   const lastResponse = maxOf(positions, ({ behind }) => secondsAt(behind?.seen));

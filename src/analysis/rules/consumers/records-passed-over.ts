@@ -7,8 +7,8 @@ import { OFFSET_OUT_OF_RANGE } from '../../../protocol/schema/error-codes.ts';
 import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
 import { type Finding, findingFrom, type Rule, type Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { readerKey } from '../../inference/consumers/consumers.ts';
-import { positionsOfReader } from '../../inference/consumers/readers.ts';
+import { consumerKey } from '../../inference/consumers/consumers.ts';
+import { positionsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import type { OffsetReset } from '../../model/fetch-position.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
@@ -43,7 +43,7 @@ export const recordsPassedOver: Rule = {
   causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
   *find(model) {
     const all = positionsOf(model).flatMap((position) => jumpOf(model, position) ?? []);
-    const distinct = grouped(all, (jump) => [readerKey(jump), jump.from]).map(([jump]) => jump);
+    const distinct = grouped(all, (jump) => [consumerKey(jump), jump.from]).map(([jump]) => jump);
     const keyOf = ({ origin: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
     for (const jumps of grouped(distinct, keyOf)) yield describe(jumps);
   },
@@ -55,7 +55,7 @@ function jumpOf(model: Model, position: FetchPosition): Jump | null {
   if (reset === null) return null;
   const { origin, from } = reset;
   const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.origin.first, origin.last);
-  const to = reset.to >= 0 ? reset.to : (positionsOfReader(model, position).find(isNext)?.firstOffset ?? -1);
+  const to = reset.to >= 0 ? reset.to : (positionsOfConsumer(model, position).find(isNext)?.firstOffset ?? -1);
   const { log } = partition;
   const logStart = reset.logStart >= 0 ? reset.logStart : (log?.logStartOffset ?? -1);
   const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(origin.last)) ?? -1);

@@ -105,11 +105,11 @@ function harmOf(same: NonEmpty<Blocked>): Harm | null {
 function describe(model: Model, same: NonEmpty<Blocked>): Finding {
   const [{ position, wait, owner }] = same;
   const { topic } = position;
-  const consumers = same.map((each) => each.position);
+  const positions = same.map((each) => each.position);
   const byPartition = indexed(same, (each) => each.position.partition);
   const records = sumOf([...byPartition.values()], ([longest]) => longest.wait.highWatermark - longest.wait.offset);
-  const { clients: readers, groups } = aboutConsumers(consumers);
-  const clients = owner ? [owner.origin.client, ...readers] : readers;
+  const { clients: consumers, groups } = aboutConsumers(positions);
+  const clients = owner ? [owner.origin.client, ...consumers] : consumers;
   const isOwnerCertain = owner !== undefined && owner.topic === topic;
 
   const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.origin.client)}`;
@@ -125,7 +125,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
     text: [
       message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
-      message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(consumers)}${wait.isOver ? ' until the transaction ended' : ''}`,
+      message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(positions)}${wait.isOver ? ' until the transaction ended' : ''}`,
       isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
       isRegular(wait) &&
         message`this may be normal, because another transaction there was open for at least ${say.duration(wait.otherMillis)}`,

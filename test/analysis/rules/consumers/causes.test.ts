@@ -62,20 +62,20 @@ for (const [title, [capture, elsewhere]] of Object.entries(crashLoops)) {
 }
 
 /** A client reads the first records of a topic and stays connected, while another client goes on writing to it. */
-function restores(topic: string, readerId: string, writerHost: string): ScriptedConnection[] {
+function restores(topic: string, consumerId: string, writerHost: string): ScriptedConnection[] {
   const writes = everySecond(40, (n) => produce(n, { [`${topic}-0`]: { baseOffset: 10 * n, records: [batch(10)] } }));
-  const reader = everySecond(10, (n) => readsFrom(n + 0.2, `${topic}-0`, 10 * n, 10));
-  return [{ ...connectionOnPort('app-producer', 9, writes), client: `${writerHost}:40009` }, connectionOnPort(readerId, 0, reader)];
+  const consumer = everySecond(10, (n) => readsFrom(n + 0.2, `${topic}-0`, 10 * n, 10));
+  return [{ ...connectionOnPort('app-producer', 9, writes), client: `${writerHost}:40009` }, connectionOnPort(consumerId, 0, consumer)];
 }
 
-for (const [topic, readerId, writerHost, codes] of [
+for (const [topic, consumerId, writerHost, codes] of [
   ['counts-changelog', 'app', '10.0.0.9', []],
   ['counts', 'app-StreamThread-1-restore-consumer', '10.0.0.9', []],
   ['counts-changelog', 'app-StreamThread-1-restore-consumer', '10.0.0.8', ['fetching-stopped']],
   ['counts', 'app', '10.0.0.9', ['fetching-stopped']],
 ] as const) {
-  test(`client ${readerId} stops reading ${topic}, which ${writerHost} writes: ${codes[0] ?? 'no finding'}`, async (t) => {
-    const findings = await findingsIn(restores(topic, readerId, writerHost));
+  test(`client ${consumerId} stops reading ${topic}, which ${writerHost} writes: ${codes[0] ?? 'no finding'}`, async (t) => {
+    const findings = await findingsIn(restores(topic, consumerId, writerHost));
     t.deepEqual(
       findings.map(({ code }) => code),
       [...codes],

@@ -23,7 +23,7 @@ for (const [title, [lagAt, peak]] of Object.entries(cases)) {
   });
 }
 
-test('the lag of a reader is followed across its connections', async (t) => {
+test('the lag of a consumer is followed across its connections', async (t) => {
   const slow = everySecond(40, (n) => reads(n, 5 * n, 5, endAt(n)));
   const [finding] = await findingsIn([consumerConnection(slow.slice(0, 20)), connectionOnPort('reader', 1, slow.slice(20))]);
   t.regex(finding?.text ?? '', /grew from 1\d to 205 records/);

@@ -9,7 +9,7 @@ import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MOST_LISTED } from '../../model/small-index.ts';
 
-// Finds the readers of a partition. A consumer is a group member or a connection: groups are known by their commits, and connections by
+// Finds the consumers of a partition. A consumer is a group member or a connection: groups are known by their commits, and connections by
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members.
 
@@ -19,7 +19,7 @@ const positionsOfClientIn = lookup(positionsByPartition, ({ origin }) => origin.
 const offsetsOfGroupIn = lookup(offsetsByPartition, ({ group }) => group);
 
 /** The fetch positions in a partition of all connections with the same client id and host. */
-export function positionsOfReader(model: Model, { origin, partition }: Reading): readonly FetchPosition[] {
+export function positionsOfConsumer(model: Model, { origin, partition }: Reading): readonly FetchPosition[] {
   return positionsOfClientIn(model, partition, origin.client);
 }
 
@@ -34,7 +34,7 @@ export function positionsOfGroup(model: Model, lag: CommittedOffset): FetchPosit
 }
 
 /** The committed offsets of the groups that a connection may fetch for. There are several if applications on its host share a client id. */
-export function lagsOfReader(model: Model, { origin: { client }, partition }: Reading): CommittedOffset[] {
+export function lagsOfConsumer(model: Model, { origin: { client }, partition }: Reading): CommittedOffset[] {
   const all = offsetsByPartition(model).get(partition.likely) ?? [];
   const groups = all.length > MOST_LISTED ? (groupClients(model).byClient.get(client) ?? []) : null;
   const candidates = groups && groups.length < all.length ? groups.flatMap(({ group }) => offsetsOfGroupIn(model, partition, group)) : all;

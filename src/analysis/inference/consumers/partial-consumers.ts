@@ -9,37 +9,39 @@ import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
 import { wouldShow } from '../coverage.ts';
-import { groupsOfFlow } from './reader-groups.ts';
+import { groupsOfFlow } from './consumer-groups.ts';
 
 /** A consumer that has just started may not have found the offsets of all its partitions yet. */
 const STARTUP_SECONDS = 5;
 
 /** A client that fetches some partitions of a topic, but not some others. Partitions about which the capture can't tell are in neither list. */
-export interface PartialReader {
+export interface PartialConsumer {
   readonly fetched: readonly Partition[];
   readonly omitted: readonly Partition[];
 }
 
 const positionsByTopic = derived((model) => indexed(positionsOf(model), ({ topic }) => topic));
 const fetchersByClient = derived((model) => indexed(model.fetchers.all(), ({ latest }) => latest.origin.client));
-const knownReaders = derived(() => new Map<Topic, ReadonlyMap<Client, PartialReader>>());
+const knownConsumers = derived(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
 /**
  * The clients that leave out some partitions of a topic. That is normal for the members of a group. Clients whose group is unknown may be
  * members too, so one of them counts only if it leaves out a partition that none of the others has taken.
  */
-export function partialReadersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialReader> {
-  return interned(knownReaders(model), topic, () => {
+export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialConsumer> {
+  return interned(knownConsumers(model), topic, () => {
     const positions = indexed(positionsByTopic(model).get(topic) ?? [], ({ origin }) => origin.client);
-    const readers = topic.flows.flatMap((flow) => {
+    const consumers = topic.flows.flatMap((flow) => {
       const { client } = flow.origin;
       if (flow.role !== 'consumer' || groupsOfFlow(model, flow).some((group) => isMemberOf(model, client, group))) return [];
       const fetched = unique(positions.get(client) ?? [], ({ partition }) => partition);
       const omitted = omittedPartitions(model, flow, new Set(fetched));
       return omitted.length > 0 ? { client, fetched, omitted } : [];
     });
-    const taken = new Set(readers.flatMap(({ fetched }) => fetched));
-    return new Map(readers.filter(({ omitted }) => omitted.some((each) => !taken.has(each))).map((reader) => [reader.client, reader]));
+    const taken = new Set(consumers.flatMap(({ fetched }) => fetched));
+    return new Map(
+      consumers.filter(({ omitted }) => omitted.some((each) => !taken.has(each))).map((consumer) => [consumer.client, consumer]),
+    );
   });
 }
 

@@ -21,10 +21,10 @@ export const commitsWithoutJoining = derived((model) => {
  * doesn't show.
  */
 export function groupsOfFlow(model: Model, { role, origin, topic, group }: Flow): Group[] {
-  const named = role === 'consumer' ? groupsByReader(model).get(keyOf(origin.client, topic)) : undefined;
+  const named = role === 'consumer' ? groupsByConsumer(model).get(keyOf(origin.client, topic)) : undefined;
   const known = [...new Set([...(group ? [group] : []), ...(named ?? [])])];
   const mayBeNamed = known.length === 0 && role === 'consumer' && topic.isUnnamed;
-  return mayBeNamed ? [...(groupsByReader(model).get(keyOf(origin.client, null)) ?? [])] : known;
+  return mayBeNamed ? [...(groupsByConsumer(model).get(keyOf(origin.client, null)) ?? [])] : known;
 }
 
 /** A `topic` of null stands for all topics whose id is unknown. */
@@ -32,7 +32,7 @@ function keyOf(client: Client, topic: Topic | null): string {
   return `${client.serial} ${topic?.likely.serial}`;
 }
 
-const groupsByReader = derived((model) => {
+const groupsByConsumer = derived((model) => {
   const groups = new Map<string, Set<Group>>();
   const add = (client: Client, group: Group, topics: readonly Topic[]) => {
     for (const topic of topics) interned(groups, keyOf(client, topic), () => new Set()).add(group);
