@@ -45,8 +45,8 @@ export function createTopicNamer(): TopicNamer {
     for (const { topic, isId } of outline?.topics ?? []) if (!isId && !topics.hasStatedId(topic)) nameWithoutId = topic;
   };
   const handler: Handler = {
-    Metadata({ response }) {
-      if (response?.topics.some(({ name, errorCode }) => name && errorCode === 0 && !topics.hasStatedId(name))) requestsByName = 0;
+    Metadata({ responseBody }) {
+      if (responseBody?.topics.some(({ name, errorCode }) => name && errorCode === 0 && !topics.hasStatedId(name))) requestsByName = 0;
     },
     Produce(exchange, model) {
       noteNames(exchange.requestOutline);

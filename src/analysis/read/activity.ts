@@ -38,6 +38,6 @@ function latencyWithoutWaitNanos(read: ReadExchange): number {
   const { apiKey, request, response, waited } = read.decoded.exchange;
   if (!request.last || !response?.last) return Number.NaN;
   const queued = waited && heldApis.has(waited.behind) ? waited.nanos : 0;
-  const askedMillis = heldApis.has(apiKey) ? ((read as ReadExchange<'Fetch'>).request?.maxWaitMs ?? Number.NaN) : 0;
+  const askedMillis = heldApis.has(apiKey) ? ((read as ReadExchange<'Fetch'>).requestBody?.maxWaitMs ?? Number.NaN) : 0;
   return nanosBetween(request.last, response.last) - queued - Math.max(0, askedMillis) * 1e6;
 }

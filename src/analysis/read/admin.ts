@@ -24,11 +24,11 @@ const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly er
 
 /** Makes a hook that records the actions of an exchange, unless a message is incomplete or the request has `validateOnly`. */
 function actions<Name extends Api>(
-  of: (request: Bodies[`${Name}Request`], response: Bodies[`${Name}Response`]) => Action[],
+  of: (requestBody: Bodies[`${Name}Request`], responseBody: Bodies[`${Name}Response`]) => Action[],
 ): ExchangeHook<Name> {
-  return ({ origin, request, response }, { operations }) => {
-    if (request === null || response === null || ('validateOnly' in request && request.validateOnly)) return;
-    for (const action of of(request, response)) operations.done(origin, action);
+  return ({ origin, requestBody, responseBody }, { operations }) => {
+    if (requestBody === null || responseBody === null || ('validateOnly' in requestBody && requestBody.validateOnly)) return;
+    for (const action of of(requestBody, responseBody)) operations.done(origin, action);
   };
 }
 
@@ -52,38 +52,38 @@ const access: Handler = {
       .map((acl) => ({ kind: 'acl-deleted', acl: aclOf(acl, acl.patternType, acl) })),
   ),
   // The response has its entries in the order of a hash map (`ClientQuotaControlManager`).
-  AlterClientQuotas: actions((request, response) => {
-    const done = new Set(response.entries.filter(isDone).map((entry) => JSON.stringify(entityOf(entry))));
-    return request.entries
+  AlterClientQuotas: actions((requestBody, responseBody) => {
+    const done = new Set(responseBody.entries.filter(isDone).map((entry) => JSON.stringify(entityOf(entry))));
+    return requestBody.entries
       .filter((entry) => done.has(JSON.stringify(entityOf(entry))))
       .flatMap((entry) =>
         entry.ops.map(({ key, value, remove }) => ({ kind: 'quota', entity: entityOf(entry), key, value: remove ? null : value })),
       );
   }),
-  DescribeAcls({ origin, request, response }, { operations }) {
-    if (request === null || response?.errorCode !== 0) return;
+  DescribeAcls({ origin, requestBody, responseBody }, { operations }) {
+    if (requestBody === null || responseBody?.errorCode !== 0) return;
     const filter = {
-      typeName: codeName(aclResourceTypes, request.resourceTypeFilter),
-      name: request.resourceNameFilter,
-      pattern: request.patternTypeFilter === undefined ? 'LITERAL' : codeName(patternTypes, request.patternTypeFilter),
-      principal: request.principalFilter,
-      host: request.hostFilter,
-      operation: codeName(aclOperations, request.operation),
-      permission: codeName(aclPermissionTypes, request.permissionType),
+      typeName: codeName(aclResourceTypes, requestBody.resourceTypeFilter),
+      name: requestBody.resourceNameFilter,
+      pattern: requestBody.patternTypeFilter === undefined ? 'LITERAL' : codeName(patternTypes, requestBody.patternTypeFilter),
+      principal: requestBody.principalFilter,
+      host: requestBody.hostFilter,
+      operation: codeName(aclOperations, requestBody.operation),
+      permission: codeName(aclPermissionTypes, requestBody.permissionType),
     };
-    const acls = response.resources.flatMap((resource) => resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)));
+    const acls = responseBody.resources.flatMap((resource) => resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)));
     operations.aclListings.listed(origin, filter, acls);
   },
-  DescribeClientQuotas({ origin, request, response }, { operations }) {
-    if (request === null || response?.errorCode !== 0) return;
-    const components = request.components.map(({ entityType: type, matchType, match }) =>
+  DescribeClientQuotas({ origin, requestBody, responseBody }, { operations }) {
+    if (requestBody === null || responseBody?.errorCode !== 0) return;
+    const components = requestBody.components.map(({ entityType: type, matchType, match }) =>
       matchType === MATCH_ANY ? { type } : { type, name: match },
     );
-    const quotas = (response.entries ?? []).flatMap((entry) => {
+    const quotas = (responseBody.entries ?? []).flatMap((entry) => {
       const entity = entityOf(entry);
       return entry.values.map(({ key, value }) => ({ entity, key, value }));
     });
-    operations.quotaListings.listed(origin, { components, isStrict: request.strict }, quotas);
+    operations.quotaListings.listed(origin, { components, isStrict: requestBody.strict }, quotas);
   },
 };
 
@@ -106,10 +106,10 @@ function mayHaveMovedLogStart(
 const direct: Handler = {
   CreateTopics: actions((_, { topics }) => topics.filter(isDone).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
   ...deletions,
-  DeleteRecords: actions((request, { topics }) =>
+  DeleteRecords: actions((requestBody, { topics }) =>
     // Kafka Streams purges what it has read from its repartition topics (`TaskManager.maybePurgeCommittedRecords`).
     topics
-      .filter((topic) => mayHaveMovedLogStart(request, topic) && !REPARTITION_TOPIC.test(topic.name))
+      .filter((topic) => mayHaveMovedLogStart(requestBody, topic) && !REPARTITION_TOPIC.test(topic.name))
       .map(({ name }) => ({ kind: 'records-deleted', topic: name })),
   ),
   CreatePartitions: actions(({ topics }, { results }) => {
@@ -132,8 +132,10 @@ const direct: Handler = {
   }),
   DeleteGroups: actions((_, { results }) => results.filter(isDone).map(({ groupId }) => ({ kind: 'group-deleted', group: groupId }))),
   // Members commit with their generation, admin clients with -1.
-  OffsetCommit: actions((request, response) =>
-    (request.generationIdOrMemberEpoch ?? 0) >= 0 ? [] : offsets('offsets-set', request.groupId, response.topics.filter(isAnyDone)),
+  OffsetCommit: actions((requestBody, responseBody) =>
+    (requestBody.generationIdOrMemberEpoch ?? 0) >= 0
+      ? []
+      : offsets('offsets-set', requestBody.groupId, responseBody.topics.filter(isAnyDone)),
   ),
   OffsetDelete: actions(({ groupId }, { topics }) => offsets('offsets-deleted', groupId, topics.filter(isAnyDone))),
   AlterShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-set', groupId, responses.filter(isAnyDone))),

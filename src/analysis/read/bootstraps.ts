@@ -12,14 +12,14 @@ const LISTED_ADDRESSES = 3;
 
 /** Reads the API versions that servers support, and which clients get past their bootstrap. */
 export const offers: Handler = {
-  ApiVersions({ origin, response, decoded, connectionState }, { servers }) {
-    if (response === null) return;
-    connectionState.isUnnegotiated = response.errorCode !== 0;
+  ApiVersions({ origin, responseBody, decoded, connectionState }, { servers }) {
+    if (responseBody === null) return;
+    connectionState.isUnnegotiated = responseBody.errorCode !== 0;
     const server = servers.ensure(origin.server);
     const bytes = decoded.exchange.response?.size ?? 0;
     // A server sends the same list on each connection, so a response of the same size is assumed to be identical.
-    if (response.errorCode !== 0 || server.offer?.bytes === bytes) return;
-    const known = response.apiKeys.filter(({ apiKey }) => apiNames.has(apiKey));
+    if (responseBody.errorCode !== 0 || server.offer?.bytes === bytes) return;
+    const known = responseBody.apiKeys.filter(({ apiKey }) => apiNames.has(apiKey));
     server.offer = {
       versions: new Map(known.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }])),
       bytes,
@@ -42,22 +42,22 @@ export const bootstraps: Handler = {
     if (origin.client.isBootstrapped || model.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
     model.bootstraps.unfinished.ensure(origin.client, () => newBootstrap(origin, []));
   },
-  Metadata({ origin, request, response }, { bootstraps: store }) {
-    if (response === null) return;
-    const { clusterId } = response;
+  Metadata({ origin, requestBody, responseBody }, { bootstraps: store }) {
+    if (responseBody === null) return;
+    const { clusterId } = responseBody;
     if (clusterId) store.clustersAt.seen(origin.server, clusterId, origin);
     if (clusterId) store.clustersOf.seen(origin.client, clusterId, origin);
-    for (const { host } of response.brokers) store.lookups.advertise(host, origin);
-    if (origin.client.isBootstrapped || response.brokers.length === 0) return;
-    const bootstrap = store.unfinished.ensure(origin.client, () => newBootstrap(origin, response.brokers.slice(0, LISTED_ADDRESSES)));
+    for (const { host } of responseBody.brokers) store.lookups.advertise(host, origin);
+    if (origin.client.isBootstrapped || responseBody.brokers.length === 0) return;
+    const bootstrap = store.unfinished.ensure(origin.client, () => newBootstrap(origin, responseBody.brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.
-    if (response.topics.some(({ errorCode }) => errorCode !== 0)) return;
+    if (responseBody.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
-    bootstrap.namesTopics ||= Boolean(request?.topics?.length);
+    bootstrap.namesTopics ||= Boolean(requestBody?.topics?.length);
     bootstrap.last = origin.last;
   },
-  DescribeConfigs({ origin, response }, model) {
-    for (const result of response?.results ?? []) {
+  DescribeConfigs({ origin, responseBody }, model) {
+    for (const result of responseBody?.results ?? []) {
       if (result.resourceType === BROKER && result.errorCode === 0 && /^\d+$/.test(result.resourceName))
         model.bootstraps.brokersAt.seen(origin.server, result.resourceName, origin);
     }

@@ -6,34 +6,35 @@ import { ByPartition } from './partitions.ts';
 /** The committed offsets of groups. */
 export const commits: Handler = {
   OffsetCommit(exchange, model, counts = model) {
-    const { origin, request } = exchange;
+    const { origin, requestBody } = exchange;
     const { offsets } = counts;
-    if (request === null) return;
-    const { groupId, memberId, generationIdOrMemberEpoch: generation = 0 } = request;
+    if (requestBody === null) return;
+    const { groupId, memberId, generationIdOrMemberEpoch: generation = 0 } = requestBody;
     if (memberId && counts === model) model.groups.seen(origin, groupId, memberId, generation);
     const events = accepted(exchange, memberId ? (model.groups.member(groupId, memberId, origin.server) ?? null) : null);
     if (generation < 0 && events.length > 0) offsets.committedByNonMember(origin, groupId, events);
     for (const event of events) offsets.committed(event);
   },
   TxnOffsetCommit(exchange, model, { offsets } = model) {
-    const { request } = exchange;
-    if (request === null) return;
-    const member = model.groups.member(request.groupId, request.memberId ?? '', exchange.origin.server) ?? null;
-    for (const event of accepted(exchange, member)) offsets.committedInTransaction(request, event);
+    const { requestBody } = exchange;
+    if (requestBody === null) return;
+    const member = model.groups.member(requestBody.groupId, requestBody.memberId ?? '', exchange.origin.server) ?? null;
+    for (const event of accepted(exchange, member)) offsets.committedInTransaction(requestBody, event);
   },
-  DescribeGroups({ origin, request }, model, { offsets } = model) {
-    for (const group of request?.groups ?? []) offsets.described(origin, group);
+  DescribeGroups({ origin, requestBody }, model, { offsets } = model) {
+    for (const group of requestBody?.groups ?? []) offsets.described(origin, group);
   },
-  ConsumerGroupDescribe({ origin, request }, model, { offsets } = model) {
-    for (const group of request?.groupIds ?? []) offsets.described(origin, group);
+  ConsumerGroupDescribe({ origin, requestBody }, model, { offsets } = model) {
+    for (const group of requestBody?.groupIds ?? []) offsets.described(origin, group);
   },
-  EndTxn({ origin, request, response }, model, { offsets } = model) {
-    if (request !== null && response?.errorCode === 0) offsets.transactionEnded(request.producerId, request.committed, origin);
+  EndTxn({ origin, requestBody, responseBody }, model, { offsets } = model) {
+    if (requestBody !== null && responseBody?.errorCode === 0)
+      offsets.transactionEnded(requestBody.producerId, requestBody.committed, origin);
   },
   // In a capture at the group coordinator, this is the only evidence that a transaction has ended.
-  WriteTxnMarkers({ origin, request, response }, model, { offsets } = model) {
-    if (request === null || response === null) return;
-    for (const { producerId, transactionResult } of request.markers) offsets.transactionEnded(producerId, transactionResult, origin);
+  WriteTxnMarkers({ origin, requestBody, responseBody }, model, { offsets } = model) {
+    if (requestBody === null || responseBody === null) return;
+    for (const { producerId, transactionResult } of requestBody.markers) offsets.transactionEnded(producerId, transactionResult, origin);
   },
   OffsetFetch(exchange, model, { offsets } = model) {
     for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.listed(fetched);
@@ -41,22 +42,25 @@ export const commits: Handler = {
 };
 
 /** The offset is -1 where the group has committed none. Before version 8 a request is for one group. */
-export function* fetchedOffsets({ origin, request, response }: ReadExchange<'OffsetFetch'>) {
-  for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }])
+export function* fetchedOffsets({ origin, requestBody, responseBody }: ReadExchange<'OffsetFetch'>) {
+  for (const { groupId: group, topics = [] } of responseBody?.groups ?? [{ groupId: requestBody?.groupId, topics: responseBody?.topics }])
     for (const each of topics)
       for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions)
         if (group !== undefined && errorCode === 0)
           yield { origin, group, topic: topicOf(each), isId: each.name === undefined, partition, offset };
 }
 
-function accepted({ origin, request, response }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>, member: Member | null): Commit[] {
-  if (request === null || response === null) return [];
+function accepted(
+  { origin, requestBody, responseBody }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>,
+  member: Member | null,
+): Commit[] {
+  if (requestBody === null || responseBody === null) return [];
   const errors = new ByPartition<number>();
-  for (const each of response.topics)
+  for (const each of responseBody.topics)
     for (const { partitionIndex, errorCode } of each.partitions) errors.set(topicOf(each), partitionIndex, errorCode);
-  const group = request.groupId;
+  const group = requestBody.groupId;
   const events: Commit[] = [];
-  for (const each of request.topics) {
+  for (const each of requestBody.topics) {
     const topic = topicOf(each);
     for (const { partitionIndex: partition, committedOffset: offset } of each.partitions)
       if (errors.get(topic, partition) === 0 && offset >= 0) events.push({ origin, group, member, topic, partition, offset });

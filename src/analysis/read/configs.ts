@@ -35,14 +35,14 @@ const NO_KEYS: readonly string[] = [];
 /** Reads DescribeConfigs responses. Identical responses are merged, unless `mayMerge` says that a query needs to distinguish them. */
 export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPosition) => boolean = () => true): Handler {
   return {
-    DescribeConfigs({ origin, request, response, decoded }, model) {
-      if (request === null || response === null || decoded.status !== 'complete') return;
+    DescribeConfigs({ origin, requestBody, responseBody, decoded }, model) {
+      if (requestBody === null || responseBody === null || decoded.status !== 'complete') return;
       const byKeys = indexed(
-        request.resources.filter(({ configurationKeys }) => configurationKeys?.length),
+        requestBody.resources.filter(({ configurationKeys }) => configurationKeys?.length),
         idOf,
       );
       const mayExtend = (at: PacketPosition) => mayMerge(at, origin.last);
-      for (const result of response.results) {
+      for (const result of responseBody.results) {
         const resource = resourceOf(result);
         if (result.errorCode !== 0) continue;
         model.configs.setCurrentResource(resource, origin);
@@ -50,7 +50,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         if (configs === null) continue;
         // Brokers up to 2.3 return no configs for an empty list of keys. Only the cluster-wide defaults can really be empty.
         const isNone = () =>
-          isClusterDefault(resource) && request.resources.every(({ configurationKeys }) => configurationKeys?.length !== 0);
+          isClusterDefault(resource) && requestBody.resources.every(({ configurationKeys }) => configurationKeys?.length !== 0);
         const isForAllKeys = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
         const isComplete = isForAllKeys ? listsAllKeys(resource, configs) : null;
         // If a request names a resource twice, we can't tell which keys each result should have.
@@ -70,10 +70,10 @@ export function writtenConfigs(): Handler {
   return {
     ...requests,
     Envelope: forwardedTo(requests),
-    metadataLog({ origin, request, responseOutline, decoded }, model) {
+    metadataLog({ origin, requestBody, responseOutline, decoded }, model) {
       const { response, context, exchange } = decoded;
       if (response === null || context === null || !exchange.response?.last) return;
-      const clusterId = request?.clusterId ?? null;
+      const clusterId = requestBody?.clusterId ?? null;
       // The metadata log is one partition of one topic.
       const partition = response.error === null ? responseOutline?.topics[0]?.partitions[0] : undefined;
       const batches = partition && batchesOf(decoded, 'response', partition);
@@ -92,8 +92,8 @@ export function writtenConfigs(): Handler {
   };
 }
 
-const readDeletion: ExchangeHook<'DeleteTopics'> = ({ origin, response, decoded }, model) => {
-  for (const { name, topicId, errorCode } of response?.responses ?? []) {
+const readDeletion: ExchangeHook<'DeleteTopics'> = ({ origin, responseBody, decoded }, model) => {
+  for (const { name, topicId, errorCode } of responseBody?.responses ?? []) {
     if (errorCode !== 0) continue;
     const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
     model.configs.setCurrentResource(resource, origin);

@@ -62,7 +62,7 @@ export const connections: Handler = {
       model.connections.overtaken.push({ origin, correlationId });
     connectionState.answeredOffset = request.streamOffset;
     if (response.size >= LARGE_BYTES) {
-      const { maxBytes = null } = (exchange.requestOutline ?? exchange.request ?? {}) as { maxBytes?: number | null };
+      const { maxBytes = null } = (exchange.requestOutline ?? exchange.requestBody ?? {}) as { maxBytes?: number | null };
       model.connections.closeTriggers.set(connection.stream, {
         kind: 'large-response',
         origin,
@@ -84,9 +84,9 @@ export const connections: Handler = {
     if (millis - allowedMillis >= LATE_MILLIS) model.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr, until });
   },
 
-  Produce({ origin, requestOutline: request, connectionState, decoded }, model) {
-    if (request?.acks !== 0) return;
-    const topics = request.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
+  Produce({ origin, requestOutline, connectionState, decoded }, model) {
+    if (requestOutline?.acks !== 0) return;
+    const topics = requestOutline.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
     const bytes = decoded.exchange.request.size;
     const { unacknowledgedProduces: earlier, largestUnacknowledgedBytes: earlierBytes } = connectionState;
     model.connections.closeTriggers.set(connectionState.connection.stream, {

@@ -61,12 +61,12 @@ export const errors: Handler = {
 
 function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, model: Model, counts: CountingStores): void {
   const { results } = mentionsOf(response);
-  const { origin, request } = exchange;
+  const { origin, requestBody } = exchange;
   const failed = results.filter(({ code }) => code !== 0);
   // A response can have both outcomes for one key, as DescribeLogDirs has for two directories.
   const failedKeys = new Set(failed.map(keyOf));
   const batches = origin.apiKey === PRODUCE ? producedBatches(exchange) : null;
-  const group = (request as AnyRequest | null)?.groupId ?? null;
+  const group = (requestBody as AnyRequest | null)?.groupId ?? null;
   for (const result of results) {
     const [{ resource, partition }, key] = [result, keyOf(result)];
     if (!failedKeys.has(key)) counts.errors.succeeded(origin, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
@@ -120,7 +120,7 @@ function readErrors(
 }
 
 function detailsOf(
-  { origin: { apiKey }, request, decoded, connectionState }: ReadExchange,
+  { origin: { apiKey }, requestBody, decoded, connectionState }: ReadExchange,
   code: number,
   isOfOnePart: boolean,
 ): ErrorDetails {
@@ -132,7 +132,7 @@ function detailsOf(
     keyType = GROUP_KEY,
     allowAutoTopicCreation,
     mechanism,
-  } = (request ?? {}) as AnyRequest;
+  } = (requestBody ?? {}) as AnyRequest;
   const coordinated = coordinatorKeys?.length === 1 ? coordinatorKeys[0] : key;
   return {
     message: null,
@@ -147,7 +147,7 @@ function detailsOf(
     apiVersion: decoded.exchange.apiVersion,
     software: connectionState.software,
     // Before version 4 every request allows it.
-    mayCreate: apiKey === METADATA && request !== null && allowAutoTopicCreation !== false,
+    mayCreate: apiKey === METADATA && requestBody !== null && allowAutoTopicCreation !== false,
   };
 }
 

@@ -9,16 +9,16 @@ const fencesProducer = (code: number) => code === 47 || code === 90;
 /** FENCED_INSTANCE_ID and UNRELEASED_INSTANCE_ID. */
 const fencesMember = (code: number) => code === 82 || code === 111;
 
-const byProducer = (request: { transactionalId?: string | null }) => request.transactionalId;
-const byMember = (request: { groupInstanceId?: string | null }) => request.groupInstanceId;
-const inGroup = (request: { groupId: string }) => request.groupId;
+const byProducer = (requestBody: { transactionalId?: string | null }) => requestBody.transactionalId;
+const byMember = (requestBody: { groupInstanceId?: string | null }) => requestBody.groupInstanceId;
+const inGroup = (requestBody: { groupId: string }) => requestBody.groupId;
 const inTransaction = uses<'Produce'>(byProducer);
 const endsTransaction = uses<'EndTxn'>(byProducer);
 
 /** Who uses which `transactional.id` or `group.instance.id`, and who is fenced. */
 export const exclusiveIds: Handler = {
   InitProducerId: uses<'InitProducerId'>(byProducer),
-  AddPartitionsToTxn: uses<'AddPartitionsToTxn'>((request) => request.v3AndBelowTransactionalId),
+  AddPartitionsToTxn: uses<'AddPartitionsToTxn'>((requestBody) => requestBody.v3AndBelowTransactionalId),
   AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
   TxnOffsetCommit: uses<'TxnOffsetCommit'>(byProducer),
   EndTxn: readEndTxn,
@@ -27,7 +27,7 @@ export const exclusiveIds: Handler = {
   SyncGroup: uses<'SyncGroup'>(byMember, inGroup),
   Heartbeat: uses<'Heartbeat'>(byMember, inGroup),
   OffsetCommit: uses<'OffsetCommit'>(byMember, inGroup),
-  ConsumerGroupHeartbeat: uses<'ConsumerGroupHeartbeat'>((request) => request.instanceId, inGroup),
+  ConsumerGroupHeartbeat: uses<'ConsumerGroupHeartbeat'>((requestBody) => requestBody.instanceId, inGroup),
 };
 
 /**
@@ -35,25 +35,25 @@ export const exclusiveIds: Handler = {
  * coordinator refuses that, the two runs are not rivals.
  */
 function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
-  const { origin, request, response } = exchange;
-  const errorCode = response?.errorCode ?? 0;
-  const transaction = request && fencesProducer(errorCode) ? model.transactions.namedBy(origin, request) : undefined;
-  if (request?.committed && transaction?.outcome === 'committed')
+  const { origin, requestBody, responseBody } = exchange;
+  const errorCode = responseBody?.errorCode ?? 0;
+  const transaction = requestBody && fencesProducer(errorCode) ? model.transactions.namedBy(origin, requestBody) : undefined;
+  if (requestBody?.committed && transaction?.outcome === 'committed')
     model.exclusiveIds.repeatedCommits.set(origin, { origin, errorCode, transaction });
   else if (transaction === undefined || transaction.client === origin.client) endsTransaction(exchange, model);
 }
 
 function uses<Name extends Api>(
-  idOf: (request: Bodies[`${Name}Request`]) => string | null | undefined,
-  groupOf?: (request: Bodies[`${Name}Request`]) => string,
+  idOf: (requestBody: Bodies[`${Name}Request`]) => string | null | undefined,
+  groupOf?: (requestBody: Bodies[`${Name}Request`]) => string,
 ): ExchangeHook<Name> {
-  return ({ origin, request, response, decoded }, model) => {
-    const id = request && idOf(request);
-    if (!id || response === null || decoded.response === null) return;
-    const used = { id, group: groupOf?.(request) ?? null };
+  return ({ origin, requestBody, responseBody, decoded }, model) => {
+    const id = requestBody && idOf(requestBody);
+    if (!id || responseBody === null || decoded.response === null) return;
+    const used = { id, group: groupOf?.(requestBody) ?? null };
     const error = firstError(decoded.response, groupOf ? fencesMember : fencesProducer);
     if (error !== NO_ENTRY && !groupOf && model.transactions.isRefusedAfterTimeout(origin, id)) return;
     if (error !== NO_ENTRY) model.exclusiveIds.fenced(origin, used, auxAt(decoded.response, error));
-    else if ('errorCode' in response && response.errorCode === 0) model.exclusiveIds.held(origin, used);
+    else if ('errorCode' in responseBody && responseBody.errorCode === 0) model.exclusiveIds.held(origin, used);
   };
 }

@@ -26,17 +26,17 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
 export const fetches: Handler = {
   Fetch: (exchange, model, _counts, others) => readFetch(exchange, model, model, true, others),
 
-  ShareFetch({ origin, request, decoded, responseOutline: response }, model, { traffic } = model) {
+  ShareFetch({ origin, requestBody, decoded, responseOutline }, model, { traffic } = model) {
     const flowOf = (topic: string) => {
       const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
-      if (flow !== null) flow.shareGroup = request?.groupId ?? flow.shareGroup;
+      if (flow !== null) flow.shareGroup = requestBody?.groupId ?? flow.shareGroup;
       return flow;
     };
-    for (const { topicId } of request?.topics ?? []) {
+    for (const { topicId } of requestBody?.topics ?? []) {
       const flow = flowOf(topicId);
-      if (flow && response?.errorCode) traffic.failed(flow, response.errorCode);
+      if (flow && responseOutline?.errorCode) traffic.failed(flow, responseOutline.errorCode);
     }
-    for (const fetched of response?.topics ?? []) {
+    for (const fetched of responseOutline?.topics ?? []) {
       const { topic } = fetched;
       const flow = flowOf(topic);
       if (!flow) continue;
@@ -53,12 +53,13 @@ export const fetches: Handler = {
     }
   },
 
-  ListOffsets({ origin, request, response }, model, counts = model) {
-    if (request?.replicaId !== CONSUMER || response === null) return;
+  ListOffsets({ origin, requestBody, responseBody }, model, counts = model) {
+    if (requestBody?.replicaId !== CONSUMER || responseBody === null) return;
     const asked = new ByPartition<number>();
-    for (const { name, partitions } of request.topics) for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
-    const isStable = request.isolationLevel === READ_COMMITTED;
-    for (const { name: topic, partitions } of response.topics) {
+    for (const { name, partitions } of requestBody.topics)
+      for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
+    const isStable = requestBody.isolationLevel === READ_COMMITTED;
+    for (const { name: topic, partitions } of responseBody.topics) {
       for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
         const timestamp = errorCode === 0 ? asked.get(topic, partition) : undefined;
         if (timestamp === EARLIEST && counts === model) model.fetchers.listedStart(origin.client, partition, offset);
@@ -71,13 +72,13 @@ export const fetches: Handler = {
     }
   },
 
-  OffsetForLeaderEpoch({ origin, request, response }, model, counts = model) {
-    if (request === null || response === null || counts !== model) return;
-    const { replicaId = CONSUMER } = request;
+  OffsetForLeaderEpoch({ origin, requestBody, responseBody }, model, counts = model) {
+    if (requestBody === null || responseBody === null || counts !== model) return;
+    const { replicaId = CONSUMER } = requestBody;
     const currentEpochs = new ByPartition<number | undefined>();
-    for (const { topic, partitions } of request.topics)
+    for (const { topic, partitions } of requestBody.topics)
       for (const each of partitions) currentEpochs.set(topic, each.partition, each.currentLeaderEpoch);
-    for (const { topic, partitions } of response.topics) {
+    for (const { topic, partitions } of responseBody.topics) {
       for (const { partition, errorCode, leaderEpoch: epoch = -1, endOffset } of partitions) {
         if (errorCode !== 0 || endOffset < 0) continue;
         const [currentEpoch, followerEnd] = [currentEpochs.get(topic, partition) ?? -1, Number.POSITIVE_INFINITY];
@@ -88,8 +89,8 @@ export const fetches: Handler = {
     }
   },
 
-  DeleteRecords({ origin, response }, model, { traffic } = model) {
-    for (const { name: topic, partitions } of response?.topics ?? [])
+  DeleteRecords({ origin, responseBody }, model, { traffic } = model) {
+    for (const { name: topic, partitions } of responseBody?.topics ?? [])
       for (const { partitionIndex: partition, errorCode, lowWatermark } of partitions)
         if (errorCode === 0) traffic.watermarks({ origin, topic, partition, ...NO_WATERMARKS, logStartOffset: lowWatermark });
   },
@@ -108,25 +109,25 @@ function readFetch(
   withPositions: boolean,
   others?: PartitionHandler,
 ): void {
-  const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
+  const { origin, decoded, requestOutline, responseOutline } = exchange;
   const { traffic } = counts;
-  if (request === null || decoded.isOfMetadataLog) return;
-  const role = roleOf(request, Boolean(decoded.request?.error));
+  if (requestOutline === null || decoded.isOfMetadataLog) return;
+  const role = roleOf(requestOutline, Boolean(decoded.request?.error));
   const fetcher = withPositions ? readFetcher(exchange, model, role === 'consumer') : null;
   const latency = latencyNanos(decoded);
-  for (let i = 0; i < request.topics.length; i++) {
-    const { topic, isId, partitions } = request.topics[i] as TopicOutline;
+  for (let i = 0; i < requestOutline.topics.length; i++) {
+    const { topic, isId, partitions } = requestOutline.topics[i] as TopicOutline;
     const flow = role && topic && traffic.requested(origin, role, topic, isId, latency);
-    if (flow && response?.errorCode && response.topics.length === 0) traffic.failed(flow, response.errorCode);
+    if (flow && responseOutline?.errorCode && responseOutline.topics.length === 0) traffic.failed(flow, responseOutline.errorCode);
     for (let k = 0; role !== 'follower' && k < partitions.length; k++) {
       const { partition, offset } = partitions[k] as PartitionOutline;
       if (fetcher !== null) model.fetchers.position(fetcher, topic, partition)?.requested(offset);
       others?.requested?.({ origin, topic, isId, partition, offset }, exchange, model);
     }
   }
-  if (fetcher !== null && request.forgotten.length > 0) forgetPartitions(fetcher, request.forgotten);
-  for (let i = 0; response !== null && i < response.topics.length; i++) {
-    const fetched = response.topics[i] as TopicOutline;
+  if (fetcher !== null && requestOutline.forgotten.length > 0) forgetPartitions(fetcher, requestOutline.forgotten);
+  for (let i = 0; responseOutline !== null && i < responseOutline.topics.length; i++) {
+    const fetched = responseOutline.topics[i] as TopicOutline;
     const { topic, isId } = fetched;
     const flow = role && topic && traffic.requested(origin, role, topic, isId, latency);
     if (flow && lacksPartitions(fetched)) flow.uncounted++;
@@ -205,7 +206,7 @@ const positionsByExchange = new WeakMap<ReadExchange, ByPartition<FollowerPositi
 function followerPositions(exchange: ReadExchange<'Fetch'>): ByPartition<FollowerPosition> {
   return interned(positionsByExchange, exchange, () => {
     const positions = new ByPartition<FollowerPosition>();
-    for (const { topic, topicId, partitions } of exchange.request?.topics ?? [])
+    for (const { topic, topicId, partitions } of exchange.requestBody?.topics ?? [])
       for (const { partition, currentLeaderEpoch, fetchOffset } of partitions)
         positions.set(topic ?? topicId ?? '', partition, { currentLeaderEpoch, fetchOffset });
     return positions;

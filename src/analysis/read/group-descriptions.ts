@@ -13,17 +13,18 @@ type Described<Api extends DescribeApi> = Bodies[`${Api}Response`]['groups'][num
 /** The members that coordinators list for admin tools and lag exporters. */
 export const groupDescriptions: Handler = {
   DescribeGroups(exchange, model) {
-    for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => classicMembers(group));
+    for (const group of exchange.responseBody?.groups ?? []) readGroup(exchange, model, group, () => classicMembers(group));
   },
   ConsumerGroupDescribe: readSubscribers,
   ShareGroupDescribe: readSubscribers,
   StreamsGroupDescribe(exchange, model) {
-    for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => streamsMembers(exchange, model, group));
+    for (const group of exchange.responseBody?.groups ?? [])
+      readGroup(exchange, model, group, () => streamsMembers(exchange, model, group));
   },
 };
 
 function readSubscribers(exchange: ReadExchange<'ConsumerGroupDescribe' | 'ShareGroupDescribe'>, model: Model): void {
-  for (const group of exchange.response?.groups ?? []) readGroup(exchange, model, group, () => subscribers(group));
+  for (const group of exchange.responseBody?.groups ?? []) readGroup(exchange, model, group, () => subscribers(group));
 }
 
 /** A lag exporter describes all groups every few seconds, so the members are read only if the group's bytes have changed. */

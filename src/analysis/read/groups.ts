@@ -21,17 +21,17 @@ export const groupMembers: Handler = {
   JoinGroup: readJoin,
   SyncGroup: readSync,
   Heartbeat: classicMember,
-  LeaveGroup({ origin, request, response }, { groups }) {
-    if (request === null || response?.errorCode) return;
-    const unknown = new Set(response?.members?.flatMap(({ memberId, errorCode }) => (removalErrors.has(errorCode) ? memberId : [])));
-    for (const { memberId, reason } of request.members ?? [{ memberId: request.memberId, reason: null }])
-      if (memberId) groups.ended(groups.seen(origin, request.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
+  LeaveGroup({ origin, requestBody, responseBody }, { groups }) {
+    if (requestBody === null || responseBody?.errorCode) return;
+    const unknown = new Set(responseBody?.members?.flatMap(({ memberId, errorCode }) => (removalErrors.has(errorCode) ? memberId : [])));
+    for (const { memberId, reason } of requestBody.members ?? [{ memberId: requestBody.memberId, reason: null }])
+      if (memberId) groups.ended(groups.seen(origin, requestBody.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
   },
-  OffsetCommit({ origin, request, response }, { groups }) {
-    if (!request?.memberId) return;
-    const member = groups.seen(origin, request.groupId, request.memberId, request.generationIdOrMemberEpoch ?? 0);
-    for (const each of request.topics) groups.consumes(member, topicOf(each));
-    readResult(groups, member, response?.topics[0]?.partitions[0]?.errorCode);
+  OffsetCommit({ origin, requestBody, responseBody }, { groups }) {
+    if (!requestBody?.memberId) return;
+    const member = groups.seen(origin, requestBody.groupId, requestBody.memberId, requestBody.generationIdOrMemberEpoch ?? 0);
+    for (const each of requestBody.topics) groups.consumes(member, topicOf(each));
+    readResult(groups, member, responseBody?.topics[0]?.partitions[0]?.errorCode);
   },
   OffsetFetch(exchange, { groups, groupStarts, topics }) {
     for (const { origin, group, topic, partition, offset } of fetchedOffsets(exchange))
@@ -43,31 +43,31 @@ export const groupMembers: Handler = {
 };
 
 function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void {
-  const { origin, request, response } = exchange;
+  const { origin, requestBody, responseBody } = exchange;
   // A new member gets its id with success, or with MEMBER_ID_REQUIRED (KIP-394).
-  const memberId = request?.memberId || response?.memberId;
-  if (request === null || !memberId) return;
-  const { groupId, groupInstanceId } = request;
-  const generation = response?.errorCode === 0 ? response.generationId : 0;
+  const memberId = requestBody?.memberId || responseBody?.memberId;
+  if (requestBody === null || !memberId) return;
+  const { groupId, groupInstanceId } = requestBody;
+  const generation = responseBody?.errorCode === 0 ? responseBody.generationId : 0;
   const isStable = joinsStableGroup(exchange, groups);
   const previous =
-    request.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(origin, groupId, groupInstanceId) : undefined;
+    requestBody.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(origin, groupId, groupInstanceId) : undefined;
   const isReplacement =
     previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
   if (isReplacement) groups.replaced(previous, origin, memberId);
-  const startsMembership = request.memberId === '' && !isReplacement && !isStable;
+  const startsMembership = requestBody.memberId === '' && !isReplacement && !isStable;
   const known = groups.member(groupId, memberId, origin.server);
   const isNew = startsMembership || (known?.isNew && known.generation === 0);
   const member = groups.seen(origin, groupId, memberId, generation, startsMembership);
   member.protocol = 'classic';
-  member.sessionTimeoutMillis = request.sessionTimeoutMs;
-  member.pollIntervalMillis = request.rebalanceTimeoutMs ?? request.sessionTimeoutMs;
+  member.sessionTimeoutMillis = requestBody.sessionTimeoutMs;
+  member.pollIntervalMillis = requestBody.rebalanceTimeoutMs ?? requestBody.sessionTimeoutMs;
   member.hasStatedTimeouts = true;
   member.assignment = null;
-  readResult(groups, member, response?.errorCode, groupInstanceId);
-  const isConsumer = request.protocolType === 'consumer';
+  readResult(groups, member, responseBody?.errorCode, groupInstanceId);
+  const isConsumer = requestBody.protocolType === 'consumer';
   const topicsIn = (metadata?: Buffer) => (isConsumer ? embedded('ConsumerProtocolSubscription', metadata)?.topics : undefined);
-  const topics = topicsIn(request.protocols[0]?.metadata);
+  const topics = topicsIn(requestBody.protocols[0]?.metadata);
   for (const topic of isConsumer ? (topics ?? []) : [null]) groups.consumes(member, topic);
 
   const { participants } = groups;
@@ -76,19 +76,19 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void 
     isNew,
     join: origin,
     topics,
-    assignors: request.protocols.map(({ name }) => name),
-    reason: request.reason || undefined,
+    assignors: requestBody.protocols.map(({ name }) => name),
+    reason: requestBody.reason || undefined,
   };
   if (origin.responseState === 'in-flight') participants.learned(origin, member.groupId, PENDING, memberId, own);
-  if (response?.errorCode !== 0) return;
+  if (responseBody?.errorCode !== 0) return;
   // Without a leader the coordinator uses an assignor of its own, and only repeats the name that the member offered.
-  const chosen = { leaderId: response.leader, assignor: (response.leader && response.protocolName) || undefined };
+  const chosen = { leaderId: responseBody.leader, assignor: (responseBody.leader && responseBody.protocolName) || undefined };
   if (isStable) {
     if (!participants.of(member)) participants.learned(origin, member.groupId, generation, memberId, { ...own, isWithoutRebalance: true });
     return;
   }
   participants.learned(origin, member.groupId, generation, memberId, { ...own, ...chosen });
-  for (const each of response.members)
+  for (const each of responseBody.members)
     participants.learned(origin, member.groupId, generation, each.memberId, { ...chosen, topics: topicsIn(each.metadata) });
 }
 
@@ -97,15 +97,15 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void 
  * and for a follower that repeats its JoinGroup. From version 9 a static leader is told to skip the assignment (KIP-814); before
  * that, the response names its former member id as the leader (`GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin`).
  */
-function joinsStableGroup({ origin, request, response }: ReadExchange<'JoinGroup'>, groups: Groups): boolean {
-  if (request === null || response?.errorCode !== 0) return false;
-  if (response.leader === response.memberId) return response.skipAssignment === true;
-  const mayBeRestart = request.memberId === '' && Boolean(request.groupInstanceId);
+function joinsStableGroup({ origin, requestBody, responseBody }: ReadExchange<'JoinGroup'>, groups: Groups): boolean {
+  if (requestBody === null || responseBody?.errorCode !== 0) return false;
+  if (responseBody.leader === responseBody.memberId) return responseBody.skipAssignment === true;
+  const mayBeRestart = requestBody.memberId === '' && Boolean(requestBody.groupInstanceId);
   // A consumer group has no leader, and each member reaches an epoch in its own time (`classicGroupJoinToConsumerGroup`).
-  if (response.leader === '' && !mayBeRestart)
-    return groups.member(request.groupId, response.memberId, origin.server)?.generation === response.generationId;
+  if (responseBody.leader === '' && !mayBeRestart)
+    return groups.member(requestBody.groupId, responseBody.memberId, origin.server)?.generation === responseBody.generationId;
   const isQuickRestart = mayBeRestart && elapsed(origin.first, origin.last) < AT_ONCE_MILLIS;
-  return groups.hadGeneration(origin, request.groupId, response.generationId) ?? isQuickRestart;
+  return groups.hadGeneration(origin, requestBody.groupId, responseBody.generationId) ?? isQuickRestart;
 }
 
 /** Whether a static member that restarts during a rebalance is still in its group, and was in the previous generation. */
@@ -114,18 +114,18 @@ function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member
 }
 
 function readSync(exchange: ReadExchange<'SyncGroup'>, model: Model): void {
-  const { origin, request, response } = exchange;
+  const { origin, requestBody, responseBody } = exchange;
   const { groups } = model;
   const member = classicMember(exchange, model);
-  if (member === null || request === null) return;
-  const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, request.generationId);
+  if (member === null || requestBody === null) return;
+  const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, requestBody.generationId);
   learned(member.id, { member, sync: origin });
   // Before version 5 only JoinGroup has the protocol type.
   const joined = groups.participants.of(member);
-  const isConsumer = (request.protocolType ?? 'consumer') === 'consumer' && (!joined?.join || joined.topics !== undefined);
-  if (response?.errorCode !== 0 || !isConsumer) return;
-  for (const each of request.assignments) learned(each.memberId, { assignment: assignmentIn(each.assignment) });
-  const assignment = assignmentIn(response.assignment);
+  const isConsumer = (requestBody.protocolType ?? 'consumer') === 'consumer' && (!joined?.join || joined.topics !== undefined);
+  if (responseBody?.errorCode !== 0 || !isConsumer) return;
+  for (const each of requestBody.assignments) learned(each.memberId, { assignment: assignmentIn(each.assignment) });
+  const assignment = assignmentIn(responseBody.assignment);
   learned(member.id, { assignment });
   if (assignment !== undefined) groups.assigned(member, assignment);
 }
@@ -136,13 +136,13 @@ export function assignmentIn(bytes: Buffer): Assignment | undefined {
   return topics?.map(({ topic, partitions }) => ({ topic, partitions: partitions.slice() }));
 }
 
-function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Model): Member | null {
+function classicMember({ origin, requestBody, responseBody }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Model): Member | null {
   // When librdkafka notices that its session has timed out, it clears its member id, and may still send one Heartbeat.
-  const memberId = request && (request.memberId || groups.memberOn(origin, request.groupId, request.generationId)?.id);
-  if (!request || !memberId) return null;
-  const member = groups.seen(origin, request.groupId, memberId, request.generationId);
+  const memberId = requestBody && (requestBody.memberId || groups.memberOn(origin, requestBody.groupId, requestBody.generationId)?.id);
+  if (!requestBody || !memberId) return null;
+  const member = groups.seen(origin, requestBody.groupId, memberId, requestBody.generationId);
   member.protocol = 'classic';
-  readResult(groups, member, response?.errorCode, request.groupInstanceId);
+  readResult(groups, member, responseBody?.errorCode, requestBody.groupInstanceId);
   return member;
 }
 

@@ -42,11 +42,11 @@ export class ReadExchange<Name extends Api = Api> {
   }
 
   /** Null if the message is missing, truncated or malformed. */
-  get request(): Bodies[`${Name}Request`] | null {
+  get requestBody(): Bodies[`${Name}Request`] | null {
     return viewOf<`${Name}Request`>(this.messages.request);
   }
 
-  get response(): Bodies[`${Name}Response`] | null {
+  get responseBody(): Bodies[`${Name}Response`] | null {
     return viewOf<`${Name}Response`>(this.messages.response);
   }
 }

@@ -38,13 +38,13 @@ interface Changes {
 
 /** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. Returns null unless it is in the group afterwards. */
 function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['protocol'], changes: Changes): Member | null {
-  const { origin, request, response } = exchange;
-  const memberId = request?.memberId || response?.memberId;
-  if (request === null || !memberId) return null;
-  const { groupId, memberEpoch } = request;
-  const nextEpoch = response?.errorCode === 0 ? response.memberEpoch : memberEpoch;
+  const { origin, requestBody, responseBody } = exchange;
+  const memberId = requestBody?.memberId || responseBody?.memberId;
+  if (requestBody === null || !memberId) return null;
+  const { groupId, memberEpoch } = requestBody;
+  const nextEpoch = responseBody?.errorCode === 0 ? responseBody.memberEpoch : memberEpoch;
   if (nextEpoch === 0 && memberEpoch === 0) return null;
-  const { instanceId = null, rebalanceTimeoutMs = -1 } = 'instanceId' in request ? request : {};
+  const { instanceId = null, rebalanceTimeoutMs = -1 } = 'instanceId' in requestBody ? requestBody : {};
   const previous = memberEpoch === 0 && instanceId ? groups.staticMember(origin, groupId, instanceId) : undefined;
   // A new member raises the group's epoch; a static member that rejoins doesn't.
   const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
@@ -54,14 +54,14 @@ function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['pr
   const isDeferred = memberEpoch === 0 && !isWithoutRebalance && !changes.givenCount && groups.isEarlierEpoch(origin, groupId, nextEpoch);
   const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
   member.protocol = protocol;
-  readResult(groups, member, response?.errorCode, instanceId);
-  if (memberEpoch < 0 && !response?.errorCode) groups.ended(member, 'left');
+  readResult(groups, member, responseBody?.errorCode, instanceId);
+  if (memberEpoch < 0 && !responseBody?.errorCode) groups.ended(member, 'left');
   if (member.end !== null || memberEpoch < 0) return null;
   if (rebalanceTimeoutMs > 0) {
     member.pollIntervalMillis = rebalanceTimeoutMs;
     member.hasStatedTimeouts = true;
   }
-  if (response?.errorCode === 0) member.heartbeatIntervalMillis = response.heartbeatIntervalMs;
+  if (responseBody?.errorCode === 0) member.heartbeatIntervalMillis = responseBody.heartbeatIntervalMs;
   readChanges(groups, member, { origin, memberEpoch, isWithoutRebalance, isDeferred }, changes);
   return member;
 }
@@ -107,11 +107,11 @@ function consumerHeartbeat(
   groups: Groups,
   protocol: 'consumer' | 'share',
 ): void {
-  const { request, response } = exchange;
-  if (request === null) return;
-  const { subscribedTopicNames: topics } = request;
-  const { subscribedTopicRegex: pattern = null, serverAssignor, topicPartitions } = 'serverAssignor' in request ? request : {};
-  const given = assignmentById(response?.assignment?.topicPartitions);
+  const { requestBody, responseBody } = exchange;
+  if (requestBody === null) return;
+  const { subscribedTopicNames: topics } = requestBody;
+  const { subscribedTopicRegex: pattern = null, serverAssignor, topicPartitions } = 'serverAssignor' in requestBody ? requestBody : {};
+  const given = assignmentById(responseBody?.assignment?.topicPartitions);
   readHeartbeat(exchange, groups, protocol, {
     // An empty pattern removes the pattern.
     subscribed: { ...(topics && { topics }), ...(pattern !== null && { pattern }), ...(serverAssignor && { assignors: [serverAssignor] }) },
@@ -122,21 +122,21 @@ function consumerHeartbeat(
 }
 
 function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, model: Model): void {
-  const { origin, request, response } = exchange;
+  const { origin, requestBody, responseBody } = exchange;
   const { groups } = model;
-  if (request === null) return;
-  const isAccepted = response?.errorCode === 0;
-  const sent = isAccepted ? request.topology?.subtopologies.map(subtopologyOf) : undefined;
-  if (sent) groups.topologies.set(origin.server, request.groupId, sent);
+  if (requestBody === null) return;
+  const isAccepted = responseBody?.errorCode === 0;
+  const sent = isAccepted ? requestBody.topology?.subtopologies.map(subtopologyOf) : undefined;
+  if (sent) groups.topologies.set(origin.server, requestBody.groupId, sent);
   const pattern = sent?.flatMap(({ patterns }) => patterns).join('|');
-  const tasks = isAccepted ? response.activeTasks : null;
+  const tasks = isAccepted ? responseBody.activeTasks : null;
   const member = readHeartbeat(exchange, groups, 'streams', {
     subscribed: sent ? { topics: sent.flatMap(({ sources }) => sources), pattern } : {},
-    given: tasks ? partitionsOfTasks(model, origin, request.groupId, tasks) : undefined,
+    given: tasks ? partitionsOfTasks(model, origin, requestBody.groupId, tasks) : undefined,
     givenCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,
   });
   // The coordinator repeats a status in each response for as long as it holds.
-  const statuses = response?.status?.map((each) => ({ name: codeName(streamsStatuses, each.statusCode), detail: each.statusDetail }));
+  const statuses = responseBody?.status?.map((each) => ({ name: codeName(streamsStatuses, each.statusCode), detail: each.statusDetail }));
   if (member !== null && isAccepted) groups.reported(member, statuses ?? []);
 }
 

@@ -10,8 +10,8 @@ export const lifeCycles = {
     connection?.profile.lifeCycle.requested(origin);
   },
 
-  LeaveGroup({ origin, request, response, connectionState }) {
-    if (request === null || response?.errorCode) connectionState.profiledOf(origin.client)?.profile.lifeCycle.mayHaveLeft();
+  LeaveGroup({ origin, requestBody, responseBody, connectionState }) {
+    if (requestBody === null || responseBody?.errorCode) connectionState.profiledOf(origin.client)?.profile.lifeCycle.mayHaveLeft();
   },
 
   gap({ profiled }) {

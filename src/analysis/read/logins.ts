@@ -4,18 +4,18 @@ import type { Handler } from './handler.ts';
 /** Reads the client software of each connection, whether it uses SASL, and how long its login lasts. */
 export const logins: Handler = {
   readsMalformed: true,
-  ApiVersions({ request, connectionState }) {
-    const { clientSoftwareName: name, clientSoftwareVersion: version } = request ?? {};
+  ApiVersions({ requestBody, connectionState }) {
+    const { clientSoftwareName: name, clientSoftwareVersion: version } = requestBody ?? {};
     if (name !== undefined && version !== undefined) connectionState.software = { name, version };
   },
   SaslHandshake({ decoded: { request, response }, connectionState }) {
     if (request !== null) connectionState.handshake(handshakeMechanism(request, response));
   },
-  SaslAuthenticate({ origin, response, connectionState }) {
-    const lifetimeMillis = response?.sessionLifetimeMs ?? 0;
-    if (response?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
+  SaslAuthenticate({ origin, responseBody, connectionState }) {
+    const lifetimeMillis = responseBody?.sessionLifetimeMs ?? 0;
+    if (responseBody?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
     connectionState.usesSasl = true;
-    connectionState.knowsLifetime ||= response?.sessionLifetimeMs !== undefined;
+    connectionState.knowsLifetime ||= responseBody?.sessionLifetimeMs !== undefined;
   },
 };
 
@@ -23,12 +23,12 @@ export const logins: Handler = {
  * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the handler of errors.
  */
 export const loginOutcomes: Handler = {
-  SaslAuthenticate({ origin, request, response, decoded, connectionState }, model) {
+  SaslAuthenticate({ origin, requestBody, responseBody, decoded, connectionState }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
-    const repeated = request && scramNonce(mechanism, request.authBytes);
+    const repeated = requestBody && scramNonce(mechanism, requestBody.authBytes);
     connectionState.hasOtherNonce = repeated !== null && connectionState.scramNonce !== null && repeated !== connectionState.scramNonce;
-    connectionState.scramNonce = response && scramNonce(mechanism, response.authBytes);
-    if (response?.errorCode === 0 && isLastToken(mechanism, response.authBytes))
+    connectionState.scramNonce = responseBody && scramNonce(mechanism, responseBody.authBytes);
+    if (responseBody?.errorCode === 0 && isLastToken(mechanism, responseBody.authBytes))
       model.logins.accepted(origin, user, mechanism, connectionState.software);
   },
 };

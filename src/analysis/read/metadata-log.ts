@@ -13,13 +13,13 @@ const IN_CONTROLLED_SHUTDOWN = 1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
 export const metadataLog: Handler = {
-  metadataLog({ origin, request, responseOutline: response, decoded }, model) {
-    if (response === null || decoded.response === null || decoded.response.error !== null) return;
+  metadataLog({ origin, requestBody, responseOutline, decoded }, model) {
+    if (responseOutline === null || decoded.response === null || decoded.response.error !== null) return;
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).
-    const clusterId = request?.clusterId ?? null;
-    if (clusterId !== null && response.errorCode === 0) model.brokers.noteClusterOf(origin.server, clusterId);
+    const clusterId = requestBody?.clusterId ?? null;
+    if (clusterId !== null && responseOutline.errorCode === 0) model.brokers.noteClusterOf(origin.server, clusterId);
     // The metadata log is one partition of one topic.
-    const partition = response.topics[0]?.partitions[0];
+    const partition = responseOutline.topics[0]?.partitions[0];
     if (partition === undefined) return;
     const { logOffsets } = model.topics;
     // Every broker fetches every record, so most responses have nothing new.

@@ -20,44 +20,44 @@ export const names: Handler = {
   // A short snapshot length truncates the topics but leaves the brokers, so partial responses are read too.
   Metadata({ origin, decoded }, { brokers, topics }) {
     if (decoded.response === null) return;
-    const response = partialViewOf<'MetadataResponse'>(decoded.response);
-    const { clusterId = null } = response;
+    const responseBody = partialViewOf<'MetadataResponse'>(decoded.response);
+    const { clusterId = null } = responseBody;
     if (clusterId !== null) brokers.noteClusterOf(origin.server, clusterId);
     const listeners: Listener[] = [];
-    for (const { nodeId = -1, host = '', port } of response.brokers ?? [])
+    for (const { nodeId = -1, host = '', port } of responseBody.brokers ?? [])
       if (port !== undefined) listeners.push({ clusterId, nodeId, host, port });
     brokers.advertised(listeners);
-    nameTopics(response.topics, origin, topics);
+    nameTopics(responseBody.topics, origin, topics);
   },
-  DescribeCluster({ origin, response }, { brokers }) {
-    if (response?.errorCode !== 0) return;
-    const { clusterId, endpointType = BROKER_ENDPOINTS } = response;
+  DescribeCluster({ origin, responseBody }, { brokers }) {
+    if (responseBody?.errorCode !== 0) return;
+    const { clusterId, endpointType = BROKER_ENDPOINTS } = responseBody;
     brokers.noteClusterOf(origin.server, clusterId);
-    const listeners = response.brokers.map(({ brokerId: nodeId, host, port }) => ({ clusterId, nodeId, host, port }));
+    const listeners = responseBody.brokers.map(({ brokerId: nodeId, host, port }) => ({ clusterId, nodeId, host, port }));
     if (endpointType === BROKER_ENDPOINTS) brokers.advertised(listeners);
     else for (const listener of listeners) brokers.noteController(listener);
   },
   // Unlike Metadata, these two have all listeners of a broker.
-  UpdateMetadata({ origin, request }, { brokers }) {
+  UpdateMetadata({ origin, requestBody }, { brokers }) {
     const clusterId = brokers.clusterOf(origin.server);
-    for (const { id: nodeId, endpoints = [] } of request?.liveBrokers ?? [])
+    for (const { id: nodeId, endpoints = [] } of requestBody?.liveBrokers ?? [])
       brokers.advertised(endpoints.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
-  BrokerRegistration({ origin, request, response }, { brokers }) {
-    if (request === null || response?.errorCode !== 0) return;
-    const { clusterId, brokerId: nodeId } = request;
+  BrokerRegistration({ origin, requestBody, responseBody }, { brokers }) {
+    if (requestBody === null || responseBody?.errorCode !== 0) return;
+    const { clusterId, brokerId: nodeId } = requestBody;
     brokers.noteClusterOf(origin.server, clusterId);
-    brokers.advertised(request.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
+    brokers.advertised(requestBody.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
-  DescribeConfigs({ origin, response }, { brokers }) {
-    for (const result of response?.results ?? [])
+  DescribeConfigs({ origin, responseBody }, { brokers }) {
+    for (const result of responseBody?.results ?? [])
       if (result.resourceType === BROKER && result.errorCode === 0) brokers.noteDescribedConfigs(origin.server, result.resourceName);
   },
-  DescribeTopicPartitions({ origin, response }, { topics }) {
-    nameTopics(response?.topics, origin, topics);
+  DescribeTopicPartitions({ origin, responseBody }, { topics }) {
+    nameTopics(responseBody?.topics, origin, topics);
   },
-  CreateTopics({ origin, response }, { topics }) {
-    nameTopics(response?.topics, origin, topics);
+  CreateTopics({ origin, responseBody }, { topics }) {
+    nameTopics(responseBody?.topics, origin, topics);
   },
 };
 
@@ -69,8 +69,8 @@ function nameTopics(listed: Iterable<{ topicId?: string; name?: string | null }>
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */
 export const partitionStates: Handler = {
   Metadata(exchange, model) {
-    const { origin, response } = exchange;
-    const listed = response?.brokers ?? [];
+    const { origin, responseBody } = exchange;
+    const listed = responseBody?.brokers ?? [];
     const byAddress = indexed(listed, ({ host, port }) => endpointOf(host, port));
     const { sharedAddresses } = model.bootstraps;
     for (const [address, same] of byAddress)
@@ -79,27 +79,27 @@ export const partitionStates: Handler = {
     const nodeIds = listed.map(({ nodeId }) => nodeId);
     const withListener = listed.length === 0 ? null : model.brokers.listedTogether([...byAddress.keys()], nodeIds);
     readTopics(exchange, withListener, model);
-    model.topics.hasListedAll ||= response !== null && asksForAllTopics(exchange);
+    model.topics.hasListedAll ||= responseBody !== null && asksForAllTopics(exchange);
   },
   DescribeTopicPartitions(exchange, model) {
-    readTopics(exchange, null, model, exchange.response?.nextCursor?.topicName);
+    readTopics(exchange, null, model, exchange.responseBody?.nextCursor?.topicName);
   },
   LeaderAndIsr: readDecisions,
   UpdateMetadata: readDecisions,
 };
 
 /** In version 0, an empty list asks for all topics. */
-export function asksForAllTopics({ request, decoded }: ReadExchange<'Metadata'>): boolean {
-  return request?.topics === null || (decoded.exchange.apiVersion === 0 && request?.topics?.length === 0);
+export function asksForAllTopics({ requestBody, decoded }: ReadExchange<'Metadata'>): boolean {
+  return requestBody?.topics === null || (decoded.exchange.apiVersion === 0 && requestBody?.topics?.length === 0);
 }
 
 /** With ZooKeeper, the controller sends each change to the brokers. They reject the requests of a former controller. */
 function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>, { topics }: Model): void {
-  const { request, response, origin } = exchange;
-  if (request === null || response?.errorCode) return;
+  const { requestBody, responseBody, origin } = exchange;
+  if (requestBody === null || responseBody?.errorCode) return;
   const { first: since, server } = origin;
-  const ungrouped = { topicName: '', topicId: undefined, partitionStates: request.ungroupedPartitionStates ?? [] };
-  for (const topic of request.topicStates ?? [ungrouped]) {
+  const ungrouped = { topicName: '', topicId: undefined, partitionStates: requestBody.ungroupedPartitionStates ?? [] };
+  for (const topic of requestBody.topicStates ?? [ungrouped]) {
     topics.named(topic.topicId, topic.topicName, sightingOf(origin));
     for (const state of topic.partitionStates) {
       const { topicName = topic.topicName, partitionIndex, leader, leaderEpoch, isr, replicas } = state;
@@ -121,7 +121,7 @@ function readTopics(
   const origin = sightingOf(exchange.origin);
   const { server } = origin;
   const listing = { ...origin, apiVersion: exchange.decoded.exchange.apiVersion, withListener };
-  for (const { name, topicId = NO_ID, errorCode, partitions } of exchange.response?.topics ?? []) {
+  for (const { name, topicId = NO_ID, errorCode, partitions } of exchange.responseBody?.topics ?? []) {
     if (name === null || topics.isFormerId(topicId, origin)) continue;
     if (errorCode === UNKNOWN_TOPIC) topics.noteUnknown(name, server);
     const known = (partition: number) => topics.partition(name, partition, server);

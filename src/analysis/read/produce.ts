@@ -33,15 +33,15 @@ export function readProduce(
   counts: CountingStores = model,
   others?: PartitionHandler,
 ): void {
-  const { origin, decoded, connectionState, requestOutline: request, responseOutline: response } = exchange;
+  const { origin, decoded, connectionState, requestOutline, responseOutline } = exchange;
   const { topics, transactions } = model;
   const { traffic, errors } = counts;
-  if (request === null || request.acks === null) return;
-  const { acks, transactionalId } = request;
-  const results = response && resultsOf(response);
+  if (requestOutline === null || requestOutline.acks === null) return;
+  const { acks, transactionalId } = requestOutline;
+  const results = responseOutline && resultsOf(responseOutline);
   const connection = withVolumes && counts === model ? model.losses.requested(connectionState.connection, origin) : null;
-  for (let i = 0; i < request.topics.length; i++) {
-    const sent = request.topics[i] as TopicOutline;
+  for (let i = 0; i < requestOutline.topics.length; i++) {
+    const sent = requestOutline.topics[i] as TopicOutline;
     const { topic, isId } = sent;
     const flow = topic && traffic.requested(origin, 'producer', topic, isId, latencyNanos(decoded));
     if (!flow) continue;

@@ -41,17 +41,17 @@ export const profileDetails = {
     for (const { produces, fetches } of profiled.values()) for (const timer of [produces, fetches]) timer.interrupted();
   },
 
-  Metadata: ofProfiled(({ request }, { profile }) => {
-    profile.hasAskedForTopics ||= request?.topics?.length !== 0;
+  Metadata: ofProfiled(({ requestBody }, { profile }) => {
+    profile.hasAskedForTopics ||= requestBody?.topics?.length !== 0;
   }),
   Produce: ofProfiled(readProduce),
   Fetch: ofProfiled(readFetch),
   ShareFetch: ofProfiled((exchange, connection, model) => {
-    const { request } = exchange;
+    const { requestBody } = exchange;
     // A request that only acknowledges records, or closes the session, asks for no bytes (KIP-932).
-    if (request === null || request.maxBytes === 0) return;
-    note(model, connection.profile, { 'fetch.min.bytes': request.minBytes, 'fetch.max.wait.ms': request.maxWaitMs });
-    addTime(exchange, connection.profile, connection.fetches, request.maxWaitMs);
+    if (requestBody === null || requestBody.maxBytes === 0) return;
+    note(model, connection.profile, { 'fetch.min.bytes': requestBody.minBytes, 'fetch.max.wait.ms': requestBody.maxWaitMs });
+    addTime(exchange, connection.profile, connection.fetches, requestBody.maxWaitMs);
   }),
   OffsetCommit: ofProfiled(readCommit),
   TxnOffsetCommit: ofProfiled(readCommit),
@@ -111,9 +111,11 @@ function ofProfiled<Name extends Api>(
   };
 }
 
-function settingsIn<Name extends Api>(settingsOf: (request: NonNullable<ReadExchange<Name>['request']>) => Settings): ExchangeHook<Name> {
-  return ofProfiled(({ request }, { profile }, model) => {
-    if (request) note(model, profile, settingsOf(request));
+function settingsIn<Name extends Api>(
+  settingsOf: (requestBody: NonNullable<ReadExchange<Name>['requestBody']>) => Settings,
+): ExchangeHook<Name> {
+  return ofProfiled(({ requestBody }, { profile }, model) => {
+    if (requestBody) note(model, profile, settingsOf(requestBody));
   });
 }
 
@@ -123,15 +125,15 @@ function note(model: Model, profile: Profile, settings: Settings): void {
 }
 
 function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConnection, model: Model): void {
-  const { decoded, requestOutline: request } = exchange;
-  if (request === null || request.acks === null) return;
+  const { decoded, requestOutline } = exchange;
+  if (requestOutline === null || requestOutline.acks === null) return;
   const { profile } = connection;
-  const { acks, transactionalId } = request;
+  const { acks, transactionalId } = requestOutline;
   if (acks !== connection.acks)
     note(model, profile, { acks: acks === ACKS_ALL ? 'all' : String(acks), 'transactional.id': transactionalId });
   connection.acks = acks;
   addTime(exchange, profile, connection.produces, 0);
-  const partition = connection.hasShownBatch ? undefined : request.topics[0]?.partitions[0];
+  const partition = connection.hasShownBatch ? undefined : requestOutline.topics[0]?.partitions[0];
   if (partition === undefined) return;
   const { count, producerId, magic } = batchesOf(decoded, 'request', partition);
   if (count === 0) return;
@@ -141,15 +143,15 @@ function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConn
 }
 
 function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnection, model: Model): void {
-  const { origin, decoded, connectionState, requestOutline: request } = exchange;
-  if (request === null || decoded.request?.error || decoded.isOfMetadataLog || (request.replicaId ?? -1) >= 0) return;
+  const { origin, decoded, connectionState, requestOutline } = exchange;
+  if (requestOutline === null || decoded.request?.error || decoded.isOfMetadataLog || (requestOutline.replicaId ?? -1) >= 0) return;
   // The Java client closes its fetch session with a request that names no partition.
-  if (request.sessionId !== 0 && request.sessionEpoch === -1 && request.topics.length === 0) return;
+  if (requestOutline.sessionId !== 0 && requestOutline.sessionEpoch === -1 && requestOutline.topics.length === 0) return;
   const { profile } = connection;
-  const { minBytes, maxWaitMs } = request;
+  const { minBytes, maxWaitMs } = requestOutline;
   // A Fetch in a session names only the partitions that changed (KIP-227), so the first one in the capture may name none.
   if (!connection.hasShownPartition) {
-    connection.hasShownPartition = request.topics[0]?.partitions[0] !== undefined;
+    connection.hasShownPartition = requestOutline.topics[0]?.partitions[0] !== undefined;
     if (connection.hasShownPartition || connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, model);
   }
   if (minBytes !== connection.fetchMinBytes || maxWaitMs !== connection.fetchMaxWaitMs) {
@@ -169,8 +171,8 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   if (minBytes > 1 && !hasBacklog && maxWaitMs > 0 && millis >= maxWaitMs * WHOLE_WAIT_SHARE) breakdown.heldWithRecords++;
 }
 
-function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, model: Model): void {
-  const { isolationLevel, maxBytes, topics, rackId } = request ?? {};
+function noteFetchLimits({ requestBody }: ReadExchange<'Fetch'>, profile: Profile, model: Model): void {
+  const { isolationLevel, maxBytes, topics, rackId } = requestBody ?? {};
   note(model, profile, {
     'isolation.level': isolationLevel === undefined ? null : isolationLevel === READ_COMMITTED ? 'read_committed' : 'read_uncommitted',
     'fetch.max.bytes': maxBytes,
@@ -209,13 +211,13 @@ function timeBreakdownOf({ timeBreakdowns }: Profile, apiKey: number): RequestTi
 }
 
 function readCommit(
-  { request, response }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>,
+  { requestBody, responseBody }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>,
   { profile }: ProfiledConnection,
   model: Model,
 ): void {
-  if (request === null) return;
-  model.profiles.setting(profile, 'group.id', request.groupId);
+  if (requestBody === null) return;
+  model.profiles.setting(profile, 'group.id', requestBody.groupId);
   const refused = new Set<string>();
-  for (const each of response?.topics ?? []) if (each.partitions.some(({ errorCode }) => errorCode !== 0)) refused.add(topicOf(each));
-  for (const each of request.topics) model.profiles.committed(profile, request.groupId, topicOf(each), refused.has(topicOf(each)));
+  for (const each of responseBody?.topics ?? []) if (each.partitions.some(({ errorCode }) => errorCode !== 0)) refused.add(topicOf(each));
+  for (const each of requestBody.topics) model.profiles.committed(profile, requestBody.groupId, topicOf(each), refused.has(topicOf(each)));
 }

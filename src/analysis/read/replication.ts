@@ -14,7 +14,7 @@ const LEADER_CHECKS = 32;
 export const replication: Handler = {
   Fetch(exchange, model) {
     const { origin, decoded, responseOutline } = exchange;
-    if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.response, model);
+    if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.responseBody, model);
     const nodeId = followerOf(exchange);
     if (nodeId < 0) return;
     origin.client.nodeId = nodeId;
@@ -25,23 +25,23 @@ export const replication: Handler = {
     checkLeader(origin, responseOutline, model);
     readServed(origin, responseOutline, 'follower', model);
   },
-  BrokerHeartbeat({ origin, request, response }, model) {
-    if (response?.errorCode === 0) model.servers.acceptedHeartbeat(origin);
-    if (request?.wantShutDown) announce(response?.shouldShutDown ? 'handed-over' : 'shutdown', request.brokerId, origin, model);
+  BrokerHeartbeat({ origin, requestBody, responseBody }, model) {
+    if (responseBody?.errorCode === 0) model.servers.acceptedHeartbeat(origin);
+    if (requestBody?.wantShutDown) announce(responseBody?.shouldShutDown ? 'handed-over' : 'shutdown', requestBody.brokerId, origin, model);
   },
-  ControlledShutdown({ origin, request, response }, model) {
-    const isDone = response?.errorCode === 0 && response.remainingPartitions.length === 0;
-    if (request !== null) announce(isDone ? 'handed-over' : 'shutdown', request.brokerId, origin, model);
+  ControlledShutdown({ origin, requestBody, responseBody }, model) {
+    const isDone = responseBody?.errorCode === 0 && responseBody.remainingPartitions.length === 0;
+    if (requestBody !== null) announce(isDone ? 'handed-over' : 'shutdown', requestBody.brokerId, origin, model);
   },
-  BrokerRegistration({ origin, request, response }, model) {
-    if (request !== null && response?.errorCode === 0) announce('start', request.brokerId, origin, model);
+  BrokerRegistration({ origin, requestBody, responseBody }, model) {
+    if (requestBody !== null && responseBody?.errorCode === 0) announce('start', requestBody.brokerId, origin, model);
   },
-  DescribeLogDirs({ origin, response }, { servers }) {
-    for (const { logDir, errorCode } of response?.results ?? [])
+  DescribeLogDirs({ origin, responseBody }, { servers }) {
+    for (const { logDir, errorCode } of responseBody?.results ?? [])
       if (errorCode === 0 || errorCode === KAFKA_STORAGE_ERROR) servers.logDirDescribed(origin, logDir, errorCode !== 0);
   },
-  AlterPartition({ origin: { last, server }, response }, { topics }) {
-    for (const { topicName, topicId, partitions } of response?.topics ?? []) {
+  AlterPartition({ origin: { last, server }, responseBody }, { topics }) {
+    for (const { topicName, topicId, partitions } of responseBody?.topics ?? []) {
       const topic = topicName ?? topicId ?? '';
       for (const { partitionIndex, errorCode, leaderId: leader, leaderEpoch, isr } of partitions) {
         const replicas = topics.partition(topic, partitionIndex, server)?.replicas ?? [];
@@ -50,8 +50,8 @@ export const replication: Handler = {
       }
     }
   },
-  ListPartitionReassignments({ origin, response }, { operations }) {
-    for (const { name, partitions } of response?.topics ?? [])
+  ListPartitionReassignments({ origin, responseBody }, { operations }) {
+    for (const { name, partitions } of responseBody?.topics ?? [])
       for (const { partitionIndex, addingReplicas } of partitions)
         operations.noteAdding(origin.server, name, partitionIndex, addingReplicas);
   },
@@ -59,7 +59,7 @@ export const replication: Handler = {
     const { origin, decoded, requestOutline, responseOutline } = exchange;
     checkLeader(origin, responseOutline, model);
     readServed(origin, responseOutline, requestOutline?.acks === -1 ? 'acks=all' : 'acks=1', model);
-    if (decoded.response?.hasErrorCode) readNamedLeaders(origin, exchange.response, model);
+    if (decoded.response?.hasErrorCode) readNamedLeaders(origin, exchange.responseBody, model);
   },
 };
 
@@ -77,9 +77,9 @@ function followerOf({ decoded, requestOutline }: ReadExchange<'Fetch'>): number 
 }
 
 /** Only a leader accepts records and serves followers. Consumers may fetch from any replica (`FetchParams.fetchOnlyLeader`). */
-function readServed(origin: Origin, response: Outline | null, kind: Service['kind'], { topics }: Model): void {
-  for (let i = 0; response !== null && i < response.topics.length; i++) {
-    const { topic, isId, partitions } = response.topics[i] as TopicOutline;
+function readServed(origin: Origin, responseOutline: Outline | null, kind: Service['kind'], { topics }: Model): void {
+  for (let i = 0; responseOutline !== null && i < responseOutline.topics.length; i++) {
+    const { topic, isId, partitions } = responseOutline.topics[i] as TopicOutline;
     let serial = -1;
     for (let k = 0; k < partitions.length; k++) {
       const { partition, errorCode } = partitions[k] as PartitionOutline;
@@ -91,17 +91,21 @@ function readServed(origin: Origin, response: Outline | null, kind: Service['kin
 }
 
 /** An error may name the current leader and its address (KIP-951). A leader of -1 is unknown (`KafkaApis.getCurrentLeader`). */
-function readNamedLeaders(origin: Origin, response: Bodies['ProduceResponse' | 'FetchResponse'] | null, { topics, brokers }: Model): void {
+function readNamedLeaders(
+  origin: Origin,
+  responseBody: Bodies['ProduceResponse' | 'FetchResponse'] | null,
+  { topics, brokers }: Model,
+): void {
   const note = (topic = '', partition = -1, { leaderId, leaderEpoch } = { leaderId: -1, leaderEpoch: -1 }) => {
     if (leaderId >= 0 && leaderEpoch >= 0) topics.noteLeader(topic, partition, origin, leaderId, leaderEpoch);
   };
-  for (const topic of response?.responses ?? []) {
+  for (const topic of responseBody?.responses ?? []) {
     if ('partitions' in topic)
       for (const each of topic.partitions) each.errorCode && note(topic.topic ?? topic.topicId, each.partitionIndex, each.currentLeader);
     else for (const each of topic.partitionResponses) each.errorCode && note(topic.name ?? topic.topicId, each.index, each.currentLeader);
   }
   // The list is incomplete, so a node on the server's own host would seem to be the only one there.
-  for (const { nodeId, host, port } of response?.nodeEndpoints ?? [])
+  for (const { nodeId, host, port } of responseBody?.nodeEndpoints ?? [])
     if (host !== origin.server.host) brokers.advertised([{ clusterId: brokers.clusterOf(origin.server), nodeId, host, port }]);
 }
 
@@ -109,14 +113,14 @@ function readNamedLeaders(origin: Origin, response: Bodies['ProduceResponse' | '
  * Infers a server's node id from the partitions that it serves: in Apache Kafka only a leader accepts records and serves followers. The
  * known leaders are trusted only as long as no partition has changed and no server has redirected a client.
  */
-function checkLeader({ server }: Origin, response: Outline | null, { brokers, topics, servers }: Model): void {
+function checkLeader({ server }: Origin, responseOutline: Outline | null, { brokers, topics, servers }: Model): void {
   const checked = servers.ensure(server);
-  if (response === null || checked.leaderChecks >= LEADER_CHECKS) return;
+  if (responseOutline === null || checked.leaderChecks >= LEADER_CHECKS) return;
   if (!brokers.recordServers.has(server)) brokers.recordServers.set(server, true);
   const isClusterKnown = brokers.clusterIds.size === 1 || brokers.clusterOf(server) !== null;
   if (topics.changes.size + servers.redirects.size > 0 || !isClusterKnown) return;
   if (brokers.of(server).nodeId !== null) checked.leaderChecks = LEADER_CHECKS;
-  for (const { topic, partitions } of response.topics) {
+  for (const { topic, partitions } of responseOutline.topics) {
     for (const { partition, errorCode } of partitions) {
       const state = errorCode === 0 ? topics.partition(topic, partition, server) : undefined;
       if (state === undefined) return;

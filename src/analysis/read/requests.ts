@@ -52,11 +52,11 @@ export const requests: Handler = {
     );
   },
 
-  DescribeConfigs({ origin, request }, model, counts = model) {
-    if (request === null) return;
+  DescribeConfigs({ origin, requestBody }, model, counts = model) {
+    if (requestBody === null) return;
     const client = counts.requests.ofConfigClient(origin.client.id, origin.server);
     client.decoded++;
-    for (const { configurationKeys } of request.resources) {
+    for (const { configurationKeys } of requestBody.resources) {
       client.resources++;
       if (!configurationKeys?.length) client.allKeys++;
     }

@@ -14,39 +14,40 @@ const NEW_GROUP_EPOCH = 2;
 const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: number }>();
 
 const followRecords: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = (
-  { origin, request, response, connectionState },
+  { origin, requestBody, responseBody, connectionState },
   { sharePartitions },
 ) => {
-  if (!request?.groupId) return endSession(connectionState);
-  const { groupId: group } = request;
-  const session = sessionOf(connectionState, request, origin);
-  const lockMillis = response?.acquisitionLockTimeoutMs || Number.NaN;
-  for (const transfer of shareTransfersOf(request, response))
+  if (!requestBody?.groupId) return endSession(connectionState);
+  const { groupId: group } = requestBody;
+  const session = sessionOf(connectionState, requestBody, origin);
+  const lockMillis = responseBody?.acquisitionLockTimeoutMs || Number.NaN;
+  for (const transfer of shareTransfersOf(requestBody, responseBody))
     sharePartitions.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer, session, lockMillis);
-  if (response?.errorCode !== 0) endSession(connectionState);
-  else if (request.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, true);
+  if (responseBody?.errorCode !== 0) endSession(connectionState);
+  else if (requestBody.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, true);
 };
 
 /** Where share groups began, and what became of the records that their members acquired. Only rules need this. */
 export const sharePartitions: Handler = {
   ShareFetch: followRecords,
   ShareAcknowledge: followRecords,
-  ShareGroupHeartbeat({ origin, request, response }, model) {
-    if (request?.memberEpoch !== 0 || response?.errorCode !== 0 || response.memberEpoch > NEW_GROUP_EPOCH) return;
-    model.sharePartitions.creations.ensure(origin.server, request.groupId, () => origin);
+  ShareGroupHeartbeat({ origin, requestBody, responseBody }, model) {
+    if (requestBody?.memberEpoch !== 0 || responseBody?.errorCode !== 0 || responseBody.memberEpoch > NEW_GROUP_EPOCH) return;
+    model.sharePartitions.creations.ensure(origin.server, requestBody.groupId, () => origin);
   },
   // A partition's leader sends the next two requests to the share coordinator, so only a capture at a broker has them.
-  ReadShareGroupState({ origin, request, response }, model) {
-    if (request === null) return;
-    for (const { topicId: topic, partitions } of response?.results ?? [])
+  ReadShareGroupState({ origin, requestBody, responseBody }, model) {
+    if (requestBody === null) return;
+    for (const { topicId: topic, partitions } of responseBody?.results ?? [])
       for (const { partition, errorCode, startOffset } of partitions)
-        if (errorCode === 0 && startOffset < 0) model.sharePartitions.uninitialized({ origin, group: request.groupId, topic, partition });
+        if (errorCode === 0 && startOffset < 0)
+          model.sharePartitions.uninitialized({ origin, group: requestBody.groupId, topic, partition });
   },
-  WriteShareGroupState({ origin, request }, model) {
-    if (request === null) return;
-    for (const { topicId: topic, partitions } of request.topics) {
+  WriteShareGroupState({ origin, requestBody }, model) {
+    if (requestBody === null) return;
+    for (const { topicId: topic, partitions } of requestBody.topics) {
       for (const { partition, startOffset, stateBatches } of partitions) {
-        const event = { origin, group: request.groupId, topic, partition };
+        const event = { origin, group: requestBody.groupId, topic, partition };
         // Records below the start offset are archived because retention deleted them.
         for (const { firstOffset: first, lastOffset, deliveryState, deliveryCount } of stateBatches)
           if (deliveryState === ARCHIVED && lastOffset >= Math.max(first, startOffset))

@@ -1,10 +1,14 @@
 import { shareTransfersOf } from '../../protocol/decode/shares.ts';
 import type { ExchangeHook, Handler } from './handler.ts';
 
-const countTransfers: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = ({ origin, request, response }, model, { shares } = model) => {
-  const group = request?.groupId;
+const countTransfers: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = (
+  { origin, requestBody, responseBody },
+  model,
+  { shares } = model,
+) => {
+  const group = requestBody?.groupId;
   if (!group) return;
-  for (const transfer of shareTransfersOf(request, response))
+  for (const transfer of shareTransfersOf(requestBody, responseBody))
     shares.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer);
 };
 
@@ -12,8 +16,8 @@ const countTransfers: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = ({ origi
 export const shareDeliveries: Handler = {
   ShareFetch: countTransfers,
   ShareAcknowledge: countTransfers,
-  DescribeShareGroupOffsets({ origin, response }, model, { shares } = model) {
-    for (const { groupId: group, topics } of response?.groups ?? [])
+  DescribeShareGroupOffsets({ origin, responseBody }, model, { shares } = model) {
+    for (const { groupId: group, topics } of responseBody?.groups ?? [])
       for (const { topicId: topic, partitions } of topics)
         for (const { partitionIndex: partition, errorCode, startOffset, lag = -1 } of partitions)
           if (errorCode === 0 && startOffset >= 0) shares.reported({ origin, group, topic, partition }, startOffset, lag < 0 ? null : lag);

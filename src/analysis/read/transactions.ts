@@ -11,38 +11,38 @@ const redirects = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
 /** When transactions begin, and who ends them. The handlers of Produce and Fetch add their batches and markers. */
 export const transactions: Handler = {
   InitProducerId(exchange, model) {
-    const { origin, request } = exchange;
-    if (!request?.transactionalId) return;
-    const error = coordinatorError(exchange, model, request.transactionalId);
+    const { origin, requestBody } = exchange;
+    if (!requestBody?.transactionalId) return;
+    const error = coordinatorError(exchange, model, requestBody.transactionalId);
     // With two-phase commit, a transaction has no timeout and may outlive its producer (KIP-939).
-    if (request.keepPreparedTxn || (error !== 0 && error !== CONCURRENT_TRANSACTIONS)) return;
-    const timeoutMillis = request.enable2Pc ? Number.POSITIVE_INFINITY : request.transactionTimeoutMs;
-    model.transactions.initialized(origin, request.transactionalId, error === 0 ? timeoutMillis : null);
+    if (requestBody.keepPreparedTxn || (error !== 0 && error !== CONCURRENT_TRANSACTIONS)) return;
+    const timeoutMillis = requestBody.enable2Pc ? Number.POSITIVE_INFINITY : requestBody.transactionTimeoutMs;
+    model.transactions.initialized(origin, requestBody.transactionalId, error === 0 ? timeoutMillis : null);
   },
   AddPartitionsToTxn(exchange, model) {
-    const { origin, request } = exchange;
-    if (request === null) return;
+    const { origin, requestBody } = exchange;
+    if (requestBody === null) return;
     const {
       v3AndBelowTransactionalId: transactionalId,
       v3AndBelowProducerId: producerId = -1,
       v3AndBelowProducerEpoch: producerEpoch = -1,
-    } = request;
+    } = requestBody;
     if (transactionalId) readAdded(exchange, model, { transactionalId, producerId, producerEpoch }, true);
     // From version 4 only brokers send it.
-    for (const each of errorOf(exchange) === 0 ? (request.transactions ?? []) : [])
+    for (const each of errorOf(exchange) === 0 ? (requestBody.transactions ?? []) : [])
       if (!each.verifyOnly) model.transactions.added(origin, each, true);
   },
-  AddOffsetsToTxn: (exchange, model) => readAdded(exchange, model, exchange.request, true),
-  TxnOffsetCommit: (exchange, model) => readAdded(exchange, model, exchange.request, false),
+  AddOffsetsToTxn: (exchange, model) => readAdded(exchange, model, exchange.requestBody, true),
+  TxnOffsetCommit: (exchange, model) => readAdded(exchange, model, exchange.requestBody, false),
   EndTxn(exchange, model) {
-    const { origin, request } = exchange;
-    if (request === null) return;
-    const error = coordinatorError(exchange, model, request.transactionalId);
-    if (error) model.transactions.refused(origin, request, error, request.committed);
-    else model.transactions.ended(origin, request, error === null ? null : request.committed ? 'committed' : 'aborted');
+    const { origin, requestBody } = exchange;
+    if (requestBody === null) return;
+    const error = coordinatorError(exchange, model, requestBody.transactionalId);
+    if (error) model.transactions.refused(origin, requestBody, error, requestBody.committed);
+    else model.transactions.ended(origin, requestBody, error === null ? null : requestBody.committed ? 'committed' : 'aborted');
   },
-  WriteTxnMarkers({ origin, request }, model) {
-    for (const { producerId, producerEpoch, transactionResult } of request?.markers ?? [])
+  WriteTxnMarkers({ origin, requestBody }, model) {
+    for (const { producerId, producerEpoch, transactionResult } of requestBody?.markers ?? [])
       model.transactions.markerWritten(origin, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
   },
   gap: (connectionState, model) => model.transactions.gap(connectionState.connection.stream),
@@ -69,8 +69,8 @@ function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, model:
 }
 
 /** The first error of a response, or 0; null without a response. */
-function errorOf<Name extends Api>({ response, decoded }: ReadExchange<Name>): number | null {
-  if (response === null || decoded.response === null) return null;
+function errorOf<Name extends Api>({ responseBody, decoded }: ReadExchange<Name>): number | null {
+  if (responseBody === null || decoded.response === null) return null;
   const entry = firstError(decoded.response);
   return entry === NO_ENTRY ? 0 : auxAt(decoded.response, entry);
 }

@@ -74,9 +74,9 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
       if (behaviour && asksForAllTopics(exchange)) behaviour.forAllTopics++;
     },
 
-    DescribeConfigs({ origin, request }) {
+    DescribeConfigs({ origin, requestBody }) {
       const behaviour = behaviourOf(origin);
-      if (behaviour && request?.resources.some(({ configurationKeys }) => !configurationKeys?.length)) behaviour.forAllKeys++;
+      if (behaviour && requestBody?.resources.some(({ configurationKeys }) => !configurationKeys?.length)) behaviour.forAllKeys++;
     },
   };
 }

@@ -13,13 +13,13 @@ type CommitApi = 'OffsetCommit' | 'TxnOffsetCommit';
 
 /** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the handler of members. */
 export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Handler {
-  function activityOf({ origin, request, response }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
-    if (request === null || !choice.hasResource(GROUP, request.groupId) || !scope.overlaps(origin.first, null)) return undefined;
-    const memberId = request.memberId || (response !== null && 'memberId' in response && response.memberId);
+  function activityOf({ origin, requestBody, responseBody }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
+    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || !scope.overlaps(origin.first, null)) return undefined;
+    const memberId = requestBody.memberId || (responseBody !== null && 'memberId' in responseBody && responseBody.memberId);
     const { groups } = scope.model;
-    let member = memberId ? groups.member(request.groupId, memberId, origin.server) : undefined;
+    let member = memberId ? groups.member(requestBody.groupId, memberId, origin.server) : undefined;
     // librdkafka may send a last Heartbeat without its member id.
-    if (!memberId && 'generationId' in request) member = groups.memberOn(origin, request.groupId, request.generationId);
+    if (!memberId && 'generationId' in requestBody) member = groups.memberOn(origin, requestBody.groupId, requestBody.generationId);
     return member && interned(activities, member, () => new MemberActivity(lastFetches.get(origin.client) ?? null));
   }
 
@@ -32,7 +32,7 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   }
 
   function readCommit(exchange: ReadExchange<CommitApi>): void {
-    const isRefused = () => exchange.response?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0));
+    const isRefused = () => exchange.responseBody?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0));
     activityOf(exchange)?.committed(exchange.origin, isRefused() === true);
   }
 

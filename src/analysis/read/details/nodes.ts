@@ -19,19 +19,19 @@ export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: S
   return {
     readsMalformed: true,
 
-    Metadata({ origin, response }) {
-      for (const broker of response?.brokers ?? []) nodes.listed(broker, origin.server, timeOf(origin));
+    Metadata({ origin, responseBody }) {
+      for (const broker of responseBody?.brokers ?? []) nodes.listed(broker, origin.server, timeOf(origin));
     },
 
-    DescribeCluster({ origin, response }) {
-      if (response === null || response.endpointType === CONTROLLERS) return;
-      for (const { brokerId: nodeId, host, port, rack, isFenced } of response.brokers)
+    DescribeCluster({ origin, responseBody }) {
+      if (responseBody === null || responseBody.endpointType === CONTROLLERS) return;
+      for (const { brokerId: nodeId, host, port, rack, isFenced } of responseBody.brokers)
         nodes.listed({ nodeId, host, port, rack }, origin.server, isFenced ? null : timeOf(origin));
     },
 
-    DescribeLogDirs({ origin, request, response }) {
-      if (response === null || timeOf(origin) === null) return;
-      for (const { logDir: path, errorCode, totalBytes, usableBytes, topics } of response.results)
+    DescribeLogDirs({ origin, requestBody, responseBody }) {
+      if (responseBody === null || timeOf(origin) === null) return;
+      for (const { logDir: path, errorCode, totalBytes, usableBytes, topics } of responseBody.results)
         nodes.disks.set(`${origin.server} ${path}`, {
           origin,
           path,
@@ -39,7 +39,7 @@ export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: S
           totalBytes: known(totalBytes),
           usableBytes: known(usableBytes),
           replicaBytes: sumOf(topics, ({ partitions }) => sumOf(partitions, ({ partitionSize }) => partitionSize)),
-          hasAllReplicas: request?.topics === null,
+          hasAllReplicas: requestBody?.topics === null,
         });
     },
   };

@@ -29,12 +29,12 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
       },
     },
 
-    ListOffsets({ origin, request, response }) {
-      if (request === null || response === null || !scope.overlaps(origin.first, null)) return;
+    ListOffsets({ origin, requestBody, responseBody }) {
+      if (requestBody === null || responseBody === null || !scope.overlaps(origin.first, null)) return;
       const asked = new ByPartition<number>();
-      for (const { name, partitions } of request.topics)
+      for (const { name, partitions } of requestBody.topics)
         for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
-      for (const { name: topic, partitions } of response.topics.filter(({ name }) => choice.mayNeed(origin.client, name))) {
+      for (const { name: topic, partitions } of responseBody.topics.filter(({ name }) => choice.mayNeed(origin.client, name))) {
         for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
           const timestamp = asked.get(topic, partition) ?? Number.NaN;
           const kind = timestamp >= 0 ? 'by time' : listedKinds.get(timestamp);
@@ -54,9 +54,9 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
       }
     },
 
-    DescribeLogDirs({ origin, response }) {
+    DescribeLogDirs({ origin, responseBody }) {
       if (!scope.overlaps(origin.first, null)) return;
-      for (const { name: topic, partitions } of response?.results.flatMap(({ topics }) => topics) ?? []) {
+      for (const { name: topic, partitions } of responseBody?.results.flatMap(({ topics }) => topics) ?? []) {
         // A future replica is the copy that is being moved to another directory (KIP-113).
         for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey } of choice.hasTopic(topic) ? partitions : [])
           if (!isFutureKey) details.diskSizes.set(`${origin.server} ${partition} ${topic}`, { origin, topic, partition, bytes });

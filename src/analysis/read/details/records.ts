@@ -32,10 +32,10 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
   }
 
   function readFetch(exchange: ReadExchange): void {
-    const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
+    const { origin, decoded, requestOutline, responseOutline } = exchange;
     if (hasWrites || counts.isFull || decoded.response === null || decoded.exchange.response?.omittedBytes) return;
-    if ((request?.replicaId ?? -1) >= 0 || !scope.overlaps(origin.first)) return;
-    for (const { topic, partitions } of response?.topics ?? []) {
+    if ((requestOutline?.replicaId ?? -1) >= 0 || !scope.overlaps(origin.first)) return;
+    for (const { topic, partitions } of responseOutline?.topics ?? []) {
       for (const data of choice.hasTopic(topic) ? partitions : []) {
         if (batchesOf(decoded, 'response', data).records === 0) continue;
         inspect(exchange, decoded.response, data.partition, data.records, counts.of(scope.model.topics.name(topic), origin.server, 'read'));

@@ -33,20 +33,20 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
 
     // The offsets that a follower asks for count only after the errors in its response.
     Fetch(exchange) {
-      const { origin, decoded, requestOutline: request } = exchange;
+      const { origin, decoded, requestOutline } = exchange;
       const nodeId = followerOf(exchange);
-      if (request === null || nodeId < 0 || decoded.isOfMetadataLog) return;
-      for (const { topic, partitions } of request.topics)
+      if (requestOutline === null || nodeId < 0 || decoded.isOfMetadataLog) return;
+      for (const { topic, partitions } of requestOutline.topics)
         for (const { partition, offset } of isChosen(topic) ? partitions : [])
           if (offset >= 0) replicas.logOf(byName({ origin, topic, partition })).follower(nodeId, origin)?.fetched(offset, origin);
     },
 
-    AlterPartitionReassignments({ origin, request, response }, { topics }) {
-      if (request === null || response?.errorCode !== 0 || !scope.overlaps(origin.first, null)) return;
+    AlterPartitionReassignments({ origin, requestBody, responseBody }, { topics }) {
+      if (requestBody === null || responseBody?.errorCode !== 0 || !scope.overlaps(origin.first, null)) return;
       const errors = new ByPartition<number>();
-      for (const { name, partitions } of response.responses)
+      for (const { name, partitions } of responseBody.responses)
         for (const each of partitions) errors.set(name, each.partitionIndex, each.errorCode);
-      for (const { name: topic, partitions } of request.topics) {
+      for (const { name: topic, partitions } of requestBody.topics) {
         for (const { partitionIndex: partition, replicas: target } of partitions) {
           const before = topics.partition(topic, partition, origin.server)?.replicas ?? [];
           const adding = target && before.length > 0 ? target.filter((nodeId) => !before.includes(nodeId)) : null;
@@ -58,13 +58,13 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
     },
 
     // The response leaves out the partitions that aren't being reassigned (KIP-455).
-    ListPartitionReassignments({ origin, request, response }) {
-      if (request === null || response?.errorCode !== 0 || !scope.overlaps(origin.first, null)) return;
-      if (request.topics === null) replicas.listings.set(origin.server, 'latest', origin);
-      for (const { name: topic, partitionIndexes } of request.topics ?? [])
+    ListPartitionReassignments({ origin, requestBody, responseBody }) {
+      if (requestBody === null || responseBody?.errorCode !== 0 || !scope.overlaps(origin.first, null)) return;
+      if (requestBody.topics === null) replicas.listings.set(origin.server, 'latest', origin);
+      for (const { name: topic, partitionIndexes } of requestBody.topics ?? [])
         for (const partition of partitionIndexes)
           replicas.reassigned({ origin, topic, partition, target: null, adding: null, isRemoving: false });
-      for (const { name: topic, partitions } of response.topics) {
+      for (const { name: topic, partitions } of responseBody.topics) {
         for (const { partitionIndex: partition, replicas: all, addingReplicas, removingReplicas } of partitions) {
           const removing = new Set(removingReplicas);
           replicas.reassigned({

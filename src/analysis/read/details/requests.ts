@@ -85,35 +85,36 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
     },
 
     Metadata(exchange) {
-      const { origin, response } = exchange;
-      if (response === null) return;
-      for (const { name, errorCode, partitions } of response.topics)
+      const { origin, responseBody } = exchange;
+      if (responseBody === null) return;
+      for (const { name, errorCode, partitions } of responseBody.topics)
         if (name !== null && errorCode === 0) recordTopic(origin, name, partitions);
-      if (asksForAllTopics(exchange) && current !== null) requests.listed({ origin, topics: response.topics.length });
+      if (asksForAllTopics(exchange) && current !== null) requests.listed({ origin, topics: responseBody.topics.length });
     },
 
     // A response that is one of several pages has only some partitions of its first and its last topic (KIP-966).
-    DescribeTopicPartitions({ origin, request, response }) {
-      for (const { name, errorCode, partitions } of response?.topics ?? []) {
-        const isWhole = name !== request?.cursor?.topicName && name !== response?.nextCursor?.topicName;
+    DescribeTopicPartitions({ origin, requestBody, responseBody }) {
+      for (const { name, errorCode, partitions } of responseBody?.topics ?? []) {
+        const isWhole = name !== requestBody?.cursor?.topicName && name !== responseBody?.nextCursor?.topicName;
         if (name !== null && errorCode === 0) recordTopic(origin, name, isWhole ? partitions : []);
       }
     },
 
-    DescribeLogDirs({ origin, response }) {
-      for (const { name } of response?.results.flatMap((directory) => directory.topics) ?? []) recordTopic(origin, name);
+    DescribeLogDirs({ origin, responseBody }) {
+      for (const { name } of responseBody?.results.flatMap((directory) => directory.topics) ?? []) recordTopic(origin, name);
     },
 
-    AlterReplicaLogDirs({ origin, response }) {
-      for (const { topicName, partitions } of response?.results ?? [])
+    AlterReplicaLogDirs({ origin, responseBody }) {
+      for (const { topicName, partitions } of responseBody?.results ?? [])
         if (partitions.some(({ errorCode }) => errorCode === 0)) recordTopic(origin, topicName);
     },
 
     // Before version 4 a request is for one key.
-    FindCoordinator({ origin: { server, first }, request, response }) {
-      if (request === null || response === null || (request.keyType ?? GROUP_KEY) !== GROUP_KEY || !scope.overlaps(first, null)) return;
-      for (const { key: group, nodeId, errorCode } of response.coordinators ?? [
-        { key: request.key, nodeId: response.nodeId, errorCode: response.errorCode },
+    FindCoordinator({ origin: { server, first }, requestBody, responseBody }) {
+      if (requestBody === null || responseBody === null || (requestBody.keyType ?? GROUP_KEY) !== GROUP_KEY || !scope.overlaps(first, null))
+        return;
+      for (const { key: group, nodeId, errorCode } of responseBody.coordinators ?? [
+        { key: requestBody.key, nodeId: responseBody.nodeId, errorCode: responseBody.errorCode },
       ])
         if (errorCode === 0 && group !== undefined && nodeId !== undefined)
           coordinators.set(server, `${nodeId} ${group}`, { group, nodeId, server });
