@@ -17,14 +17,14 @@ const EXCHANGE = [PACKET, 'pipeline/kafka/exchange.ts', 'pipeline/kafka/decoded-
 const FACTS = ['pipeline/tcp/connection-facts.ts', 'pipeline/tls/tls-facts.ts'];
 
 const RECORDS = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
-const MODEL = [...RECORDS, ...FACTS, 'origin/', 'configs/', 'analysis/model/'];
+const MODEL = [...RECORDS, ...FACTS, 'request/', 'configs/', 'analysis/model/'];
 const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
 const FINDINGS = [...INFERENCE, 'analysis/findings/'];
 /** Only handlers know the fields of messages. */
 const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
 /** Rules get brokers and hosts from entities/. They never import each other, and share code only within their subject. */
 const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers.ts', './shared/'];
-const ANSWERS = [...RECORDS, 'origin/', 'configs/', 'analysis/', 'dissection/', 'filters/', 'redact/', 'library/'];
+const ANSWERS = [...RECORDS, 'request/', 'configs/', 'analysis/', 'dissection/', 'filters/', 'redact/', 'library/'];
 
 /**
  * What the files under each path may import, besides packages and the files under the same path. The first path that matches a file
@@ -50,14 +50,14 @@ const LAYERS = {
   ],
   'paste/': [...DECODING, 'pipeline/capture/'],
   'contract/': [...RECORDS, ...FACTS, ADDRESS, 'paste/pasted-frame.ts'],
-  'origin/': [...EXCHANGE, 'contract/'],
-  'configs/': [...RECORDS, ...NO_FIELDS, 'origin/'],
-  'dissection/': [...RECORDS, 'pipeline/', 'origin/timings.ts'],
+  'request/': [...EXCHANGE, 'contract/'],
+  'configs/': [...RECORDS, ...NO_FIELDS, 'request/'],
+  'dissection/': [...RECORDS, 'pipeline/', 'request/timings.ts'],
   'extract/': [...RECORDS, 'pipeline/capture/', 'pipeline/net/'],
   'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts'],
   'redact/': [...DECODING, ...EXCHANGE, PLATFORM, 'contract/message.ts'],
   'phrases/': [...DECODING, ...EXCHANGE, 'contract/'],
-  'output/': [...RECORDS, 'origin/', 'configs/', 'phrases/', 'protocol/encode/', 'paste/pasted-frame.ts'],
+  'output/': [...RECORDS, 'request/', 'configs/', 'phrases/', 'protocol/encode/', 'paste/pasted-frame.ts'],
   'analysis/model/': [...MODEL, ...NO_FIELDS],
   'analysis/entities/': [...MODEL, ...NO_FIELDS],
   'analysis/inference/': [...INFERENCE, ...NO_FIELDS],

@@ -1,6 +1,4 @@
 import { interned } from '../base/collections.ts';
-import { compareTimes } from '../origin/instants.ts';
-import type { Server } from '../origin/server.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import {
@@ -11,6 +9,8 @@ import {
   DYNAMIC_DEFAULT_BROKER_CONFIG,
   STATIC_BROKER_CONFIG,
 } from '../protocol/schema/enums.ts';
+import { compareTimes } from '../request/instants.ts';
+import type { Server } from '../request/server.ts';
 import { type Cause, type ConfigResource, LOOK_BACK, type ResourceDescription } from './facts.ts';
 import { justAfter, type Level, type Moment, valueIn } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';

@@ -1,9 +1,9 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import { CLOCK_OFFSET_MILLIS, type Span } from '../origin/instants.ts';
-import type { Origin } from '../origin/origin.ts';
-import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
+import { CLOCK_OFFSET_MILLIS, type Span } from '../request/instants.ts';
+import type { RequestInfo } from '../request/request-info.ts';
+import type { Server } from '../request/server.ts';
 import type { ConfigSet } from './config-set.ts';
 import type { ConfigEdit, ConfigValue } from './values.ts';
 
@@ -60,7 +60,7 @@ export interface ResourceDescription extends AtCluster {
 }
 
 /** One resource of an AlterConfigs, IncrementalAlterConfigs, CreateTopics or DeleteTopics request. */
-export interface ConfigWrite extends Origin, AtCluster {
+export interface ConfigWrite extends RequestInfo, AtCluster {
   server: Server;
   readonly apiVersion: number;
   /** The number of its connection in its capture. */
@@ -123,7 +123,7 @@ export interface LogRecord {
   /** It is a TopicRecord, or a config that the topic was created with. */
   readonly isOfCreation: boolean;
   /** The first exchange that carried it. */
-  readonly fetch: Origin;
+  readonly fetch: RequestInfo;
   /** Null if it isn't known whether the capture has the records that follow. */
   readonly run: LogRun | null;
   /** The request that caused it, and for a ConfigRecord the edit of that request. Both are set by `matchRequests`. */

@@ -6,14 +6,14 @@
 //   (last-values.ts)
 
 import { countWhile, grouped, indexed } from '../base/collections.ts';
-import { compareTimes, elapsed, inOrder, isAfter } from '../origin/instants.ts';
-import type { Server } from '../origin/server.ts';
-import type { Topology } from '../origin/topology.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isMisplaced } from '../protocol/schema/config-keys.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../protocol/schema/enums.ts';
+import { compareTimes, elapsed, inOrder, isAfter } from '../request/instants.ts';
+import type { Server } from '../request/server.ts';
+import type { Topology } from '../request/topology.ts';
 import { ClusterLevels } from './cluster-levels.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect } from './facts.ts';
 import { KeyChanges } from './key-changes.ts';

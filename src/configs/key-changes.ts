@@ -1,11 +1,11 @@
 // The changes of one config are those of its own level, and those of the levels below it that its responses show.
 
 import { lastWhere } from '../base/collections.ts';
-import { compareTimes, elapsed, isAfter } from '../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { parentLoggers } from '../protocol/schema/config-verdicts.ts';
 import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
+import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { ClusterLevels } from './cluster-levels.ts';
 import { type ConfigChange, type ConfigResource, isOnlyDescribed, LOOK_BACK } from './facts.ts';
 import { justAfter, justBefore, type Level, type LevelChange, type Moment, valueIn } from './level.ts';

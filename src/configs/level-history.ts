@@ -1,10 +1,10 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import { elapsed, isAfter, leastElapsed } from '../origin/instants.ts';
-import type { Server } from '../origin/server.ts';
-import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { elapsed, isAfter, leastElapsed } from '../request/instants.ts';
+import type { Server } from '../request/server.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import {
   type Cause,
   type ConfigChange,

@@ -1,7 +1,7 @@
 import { countWhile, lastWhere } from '../base/collections.ts';
-import { compareTimes, isAfter } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
+import { compareTimes, isAfter } from '../request/instants.ts';
 import { type ConfigChange, LOOK_BACK, mayHaveEffect } from './facts.ts';
 import { type ConfigValue, UNKNOWN, UNSET } from './values.ts';
 

@@ -1,8 +1,8 @@
 // A record of the metadata log doesn't name the request that caused it. They are matched by resource, key, value and time.
 
 import { countWhile, grouped, indexed } from '../base/collections.ts';
-import { compareTimes, elapsed, isAfter } from '../origin/instants.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import {
   type ConfigResource,
   type ConfigWrite,

@@ -1,8 +1,8 @@
 import { interned } from '../base/collections.ts';
-import { CLOCK_OFFSET_MILLIS, compareTimes, elapsed, leastElapsed } from '../origin/instants.ts';
-import type { Server } from '../origin/server.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { BROKER, BROKER_LOGGER } from '../protocol/schema/enums.ts';
+import { CLOCK_OFFSET_MILLIS, compareTimes, elapsed, leastElapsed } from '../request/instants.ts';
+import type { Server } from '../request/server.ts';
 import type { ConfigSet } from './config-set.ts';
 import { type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, type ResourceDescription, writtenAt } from './facts.ts';
 import { justBefore, type Level, NO_VALUE } from './level.ts';

@@ -1,6 +1,6 @@
 import { grouped, sumOf } from '../base/collections.ts';
-import type { Server } from '../origin/server.ts';
-import type { BrokerIdentity, Topology } from '../origin/topology.ts';
+import type { Server } from '../request/server.ts';
+import type { BrokerIdentity, Topology } from '../request/topology.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
 import { runsOf, varyingKeys } from './series.ts';
 import { isCreation } from './writes.ts';

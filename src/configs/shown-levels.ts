@@ -1,8 +1,8 @@
 import { indexed, interned } from '../base/collections.ts';
-import { compareTimes } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
+import { compareTimes } from '../request/instants.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
 import type { Report } from './level-history.ts';

@@ -1,7 +1,7 @@
-import { elapsed, isAfter } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { elapsed, isAfter } from '../request/instants.ts';
 import { MAX_LAG_MILLIS } from './facts.ts';
 import { effectiveFrom, eventsBetween, justAfter, justBefore, type Level, type LevelEvent, type Moment, valueIn } from './level.ts';
 import type { Report } from './level-history.ts';

@@ -1,8 +1,8 @@
 import { countWhile, indexed, type NonEmpty } from '../base/collections.ts';
-import { compareTimes, elapsed, isAfter, leastElapsed } from '../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../origin/timings.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DELETE_TOPICS } from '../protocol/schema/api-keys.ts';
+import { compareTimes, elapsed, isAfter, leastElapsed } from '../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import { type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS, type Recreation, writtenAt } from './facts.ts';
 import { afterEdit, agree, type ConfigValue, stored, UNKNOWN, UNSET } from './values.ts';
 import { isAccepted, isCreation, mayBeApplied, replacesAll } from './writes.ts';

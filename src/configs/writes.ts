@@ -1,7 +1,7 @@
 import { countWhile } from '../base/collections.ts';
-import { isAfter } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
+import { isAfter } from '../request/instants.ts';
 import { listsAllKeys } from './completeness.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from './facts.ts';
 import type { ConfigEdit } from './values.ts';

@@ -1,8 +1,8 @@
-import { TIMEOUT_MILLIS } from '../origin/timings.ts';
 import { assignPosition, copyPosition, nanosBetween, type PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../protocol/decode/allowed-wait.ts';
+import { TIMEOUT_MILLIS } from '../request/timings.ts';
 
 /** Finds the requests in flight that have waited far longer than they allowed the broker to wait. */
 export class OverdueRequests {

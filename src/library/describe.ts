@@ -23,8 +23,8 @@ import type { SummaryRecord } from '../contract/records.ts';
 import { FilterError } from '../errors.ts';
 import { Filter } from '../filters/filter.ts';
 import type { FilterOptions } from '../filters/filter-options.ts';
-import { PacketNames } from '../origin/instants.ts';
 import { BROKER, GROUP, TOPIC } from '../protocol/schema/enums.ts';
+import { PacketNames } from '../request/instants.ts';
 import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 

@@ -23,10 +23,10 @@ import type { PageSteps } from '../contract/step-row.ts';
 import type { DecodedExchangeSink } from '../dissection/interfaces.ts';
 import { Filter } from '../filters/filter.ts';
 import { MAX_PAGE_TRACE_BYTES } from '../limits.ts';
-import { PacketNames } from '../origin/instants.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Redactor } from '../redact/redactor.ts';
+import { PacketNames } from '../request/instants.ts';
 import { analysisPass } from './answer.ts';
 import type { Pass } from './reading.ts';
 

@@ -7,7 +7,7 @@ import { allHandlers } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
 import type { SubjectKind } from '../contract/subject-kinds.ts';
-import { PacketNames } from '../origin/instants.ts';
+import { PacketNames } from '../request/instants.ts';
 import { type Answer, analysisPass } from './answer.ts';
 
 export interface SubjectName {

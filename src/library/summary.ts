@@ -8,7 +8,7 @@ import { captureInputs, type GivenCapture } from '../base/platform/given-capture
 import { inputName } from '../base/platform/open-source.ts';
 import type { SummaryRow } from '../contract/rows.ts';
 import { Filter } from '../filters/filter.ts';
-import { PacketNames } from '../origin/instants.ts';
+import { PacketNames } from '../request/instants.ts';
 import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 

@@ -10,7 +10,7 @@ import type { ProfileRow } from '../contract/profile-row.ts';
 import type { StepRow } from '../contract/step-row.ts';
 import { isoTime } from '../contract/time.ts';
 import { Filter } from '../filters/filter.ts';
-import { PacketNames } from '../origin/instants.ts';
+import { PacketNames } from '../request/instants.ts';
 import { acceptSettings } from './accept-settings.ts';
 import { type Answer, analysisPass, answerRows } from './answer.ts';
 import { apisOf } from './dissect.ts';

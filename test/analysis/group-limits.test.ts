@@ -1,12 +1,12 @@
 import test from 'ava';
 import { Model } from '../../src/analysis/model/model.ts';
 import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
-import { Server } from '../../src/origin/server.ts';
 import { noBatches } from '../../src/protocol/decode/records/batch-headers.ts';
+import { Server } from '../../src/request/server.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 const client = new Model().clients.of('worker', '10.0.0.9');
-const origin = {
+const request = {
   client,
   endpoint: '10.0.0.9:40000',
   principal: null,
@@ -19,16 +19,16 @@ const origin = {
 
 test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
   const { groups, limits } = new Model();
-  for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.seen(origin, 'billing', `m${member}`, 1);
+  for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.seen(request, 'billing', `m${member}`, 1);
   t.is([...groups.members()].length, MAX_GROUP_MEMBERS);
-  t.is(groups.member('billing', 'm0', origin.server), undefined);
+  t.is(groups.member('billing', 'm0', request.server), undefined);
   t.is(limits.dropped.get('group members'), 1);
 });
 
 test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others are still followed', (t) => {
   const { fetchers, limits } = new Model();
   const fetcher = fetchers.began(0, {
-    origin,
+    request,
     minBytes: 1,
     maxWaitMs: 500,
     isReadCommitted: false,
@@ -43,7 +43,7 @@ test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others
 
 test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) => {
   const { producers, limits } = new Model();
-  const event = { origin, topic: 'orders', partition: 0, acks: 1, batches: noBatches(), errorCode: 0, logStartOffset: 0, baseOffset: 0 };
+  const event = { request, topic: 'orders', partition: 0, acks: 1, batches: noBatches(), errorCode: 0, logStartOffset: 0, baseOffset: 0 };
   for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.sent(stream, event);
   t.false(producers.senders.has(0));
   t.is(limits.dropped.get('producing connections'), 1);

@@ -18,8 +18,8 @@ import type { DescribePage, Section } from '../../src/contract/description.ts';
 import { type Message, messageText } from '../../src/contract/message.ts';
 import { analysisPass } from '../../src/library/answer.ts';
 import { observe } from '../../src/library/reading.ts';
-import { PacketNames } from '../../src/origin/instants.ts';
 import type { Segment } from '../../src/pipeline/net/segment.ts';
+import { PacketNames } from '../../src/request/instants.ts';
 import { sweep } from '../helpers/sweep.ts';
 import { captureFrom, endpointsOf, segmentsIn, timeOf } from './rewritten.ts';
 

@@ -1,8 +1,8 @@
 import { indexed, interned } from '../../base/collections.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl, WILDCARD } from '../../protocol/schema/acls.ts';
 import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../protocol/schema/quotas.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import { clusterIdOf } from './brokers.ts';
 import { EntryHistory, type EntryKind, type Moment } from './entry-history.ts';
@@ -37,19 +37,19 @@ const allOperations = derived(({ operations }) => operations.all());
 export function accessControlAt(model: Model, server: Server): AccessControl {
   const clusterId = clusterIdOf(model, server);
   return interned(byClusterId(model), clusterId, () =>
-    accessControlOf(model, ({ origin }) => [clusterId, null].includes(clusterIdOf(model, origin.server))),
+    accessControlOf(model, ({ request }) => [clusterId, null].includes(clusterIdOf(model, request.server))),
   );
 }
 
-function accessControlOf(model: Model, isOwn: (fact: { readonly origin: Origin }) => boolean): AccessControl {
+function accessControlOf(model: Model, isOwn: (fact: { readonly request: RequestInfo }) => boolean): AccessControl {
   const operations = allOperations(model).filter(isOwn);
   const aclChanges = operations.flatMap((each) =>
-    'acl' in each ? { target: each.acl, entry: each.kind === 'acl-created' ? each.acl : null, origin: each.origin } : [],
+    'acl' in each ? { target: each.acl, entry: each.kind === 'acl-created' ? each.acl : null, request: each.request } : [],
   );
   const quotaChanges = operations.flatMap((each) => {
     if (each.kind !== 'quota') return [];
-    const { entity, key, value, origin } = each;
-    return { target: { entity, key }, entry: value === null ? null : { entity, key, value }, origin };
+    const { entity, key, value, request } = each;
+    return { target: { entity, key }, entry: value === null ? null : { entity, key, value }, request };
   });
   const acls = new EntryHistory(aclKind, aclChanges, model.operations.aclListings.all().filter(isOwn));
   const quotas = new EntryHistory(quotaKind, quotaChanges, model.operations.quotaListings.all().filter(isOwn));
@@ -71,6 +71,6 @@ function accessControlOf(model: Model, isOwn: (fact: { readonly origin: Origin }
  * The principal of a request. On a listener that serves requests without a login, it is known even if the capture lacks the start of the
  * connection.
  */
-export function principalOf({ servers }: Model, { principal, server }: Origin): string | null {
+export function principalOf({ servers }: Model, { principal, server }: RequestInfo): string | null {
   return principal ?? (servers.of(server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
 }

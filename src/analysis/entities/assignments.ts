@@ -1,5 +1,5 @@
 import { indexed, interned } from '../../base/collections.ts';
-import { isAfter } from '../../origin/instants.ts';
+import { isAfter } from '../../request/instants.ts';
 import type { GroupDescription } from '../model/group-descriptions.ts';
 import type { Member } from '../model/members.ts';
 import { derived, type Model } from '../model/model.ts';
@@ -9,22 +9,22 @@ import { groupOfMember, memberships } from './memberships.ts';
 import { type Partition, type Topic, topicAt } from './topics.ts';
 
 /** A member's subscription and assignment, from a rebalance or from a description of its group. */
-export type MemberTopics = Pick<Participant, 'memberId' | 'topics' | 'pattern' | 'assignment' | 'origin'>;
+export type MemberTopics = Pick<Participant, 'memberId' | 'topics' | 'pattern' | 'assignment' | 'request'>;
 
 /** The topics that a member subscribed to; null if the capture doesn't show them. */
-export function subscribedTopics(model: Model, { topics, origin }: MemberTopics): Topic[] | null {
-  return topics?.map((topic) => topicAt(model, topic, origin.server)) ?? null;
+export function subscribedTopics(model: Model, { topics, request }: MemberTopics): Topic[] | null {
+  return topics?.map((topic) => topicAt(model, topic, request.server)) ?? null;
 }
 
 /** The partitions that a member was assigned; none if the capture doesn't show them. */
-export function assignedPartitions(model: Model, { assignment = [], origin }: MemberTopics): Partition[] {
-  return assignment.flatMap(({ topic, partitions }) => partitions.map((index) => topicAt(model, topic, origin.server).partition(index)));
+export function assignedPartitions(model: Model, { assignment = [], request }: MemberTopics): Partition[] {
+  return assignment.flatMap(({ topic, partitions }) => partitions.map((index) => topicAt(model, topic, request.server).partition(index)));
 }
 
 /** The latest description of each group that has one. */
 export const descriptions = derived(
   (model): ReadonlyMap<Group, GroupDescription> =>
-    new Map(Array.from(model.groupDescriptions.all(), (each) => [groupAt(model, each.groupId, each.origin.server), each])),
+    new Map(Array.from(model.groupDescriptions.all(), (each) => [groupAt(model, each.groupId, each.request.server), each])),
 );
 
 /** The latest description of a group, unless the capture shows a rebalance after it. */
@@ -40,11 +40,11 @@ const membersById = derived(() => new Map<GroupDescription, Map<string, GroupDes
 export function describedTopicsOf(model: Model, member: Member): MemberTopics | undefined {
   const description = descriptions(model).get(groupOfMember(model, member));
   if (description === undefined) return undefined;
-  const { members, origin, confirmed } = description;
-  const changes = [member.assignment?.since, model.groups.participants.of(member)?.origin.last];
+  const { members, request, confirmed } = description;
+  const changes = [member.assignment?.since, model.groups.participants.of(member)?.request.last];
   if (changes.some((at) => at && isAfter(at, confirmed))) return undefined;
   const [described] = interned(membersById(model), description, () => indexed(members, ({ memberId }) => memberId)).get(member.id) ?? [];
-  return described && { ...described, origin };
+  return described && { ...described, request };
 }
 
 /**
@@ -66,8 +66,8 @@ export const topicsByGroup = derived((model) => {
   const topics = new Map<Group, Set<Topic>>();
   for (const { groupId, topic, server } of model.groups.subscriptions())
     if (groupId !== null) interned(topics, groupAt(model, groupId, server), () => new Set()).add(topicAt(model, topic, server));
-  for (const [group, { members, origin }] of descriptions(model))
+  for (const [group, { members, request }] of descriptions(model))
     for (const topic of new Set(members.flatMap((member) => member.topics ?? [])))
-      interned(topics, group, () => new Set()).add(topicAt(model, topic, origin.server));
+      interned(topics, group, () => new Set()).add(topicAt(model, topic, request.server));
   return topics;
 });

@@ -8,7 +8,7 @@
 // were set at a given time.
 
 import { indexed, interned } from '../../base/collections.ts';
-import type { Server } from '../../origin/server.ts';
+import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import { serverAt } from './servers.ts';
 
@@ -70,14 +70,14 @@ export function brokerWithId(model: Model, nodeId: number, seenAt: Server): Brok
 
 /** The addresses that one Metadata response advertised for several brokers. */
 export function sharedAddressesOf(model: Model) {
-  return Array.from(model.bootstraps.sharedAddresses.values(), ({ address, nodeIds, origin }) => {
-    return { address, origin, brokers: nodeIds.map((nodeId) => brokerWithId(model, nodeId, origin.server)) };
+  return Array.from(model.bootstraps.sharedAddresses.values(), ({ address, nodeIds, request }) => {
+    return { address, request, brokers: nodeIds.map((nodeId) => brokerWithId(model, nodeId, request.server)) };
   });
 }
 
 /** The log directories that each broker reported as offline. */
 export function offlineLogDirsOf(model: Model) {
-  return indexed(model.servers.offlineLogDirs.values(), ({ origin }) => brokerAt(model, origin.server));
+  return indexed(model.servers.offlineLogDirs.values(), ({ request }) => brokerAt(model, request.server));
 }
 
 /** The brokers whose own configs a server returned. */

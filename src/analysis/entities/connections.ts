@@ -1,10 +1,10 @@
 import { indexed, sumOf } from '../../base/collections.ts';
 import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import type { Unread } from '../../contract/unread.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { AtServer, Server } from '../../origin/server.ts';
 import type { ConnectionFacts, Side, Stall as StallFacts } from '../../pipeline/tcp/connection-facts.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { AtServer, Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import { type Broker, brokerAt } from './brokers.ts';
 import { serverAt } from './servers.ts';
@@ -156,7 +156,7 @@ export const unreadData = derived((model): readonly Unread[] => {
 const byEndpoints = derived((model) => indexed(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
 
 /** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
-export function connectionOf(model: Model, { endpoint, server, first }: Origin): Connection | undefined {
+export function connectionOf(model: Model, { endpoint, server, first }: RequestInfo): Connection | undefined {
   return byEndpoints(model)
     .get(`${endpoint} ${server}`)
     ?.findLast((connection) => !isAfter(connection.first, first));

@@ -1,8 +1,8 @@
 import { indexed } from '../../base/collections.ts';
-import { compareTimes, elapsed, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import type { Listing } from '../model/listings.ts';
 
 /**
@@ -21,12 +21,12 @@ export interface EntryKind<Target, Entry, Filter> {
 export interface EntryChange<Target, Entry> {
   readonly target: Target;
   readonly entry: Entry | null;
-  readonly origin: Origin;
+  readonly request: RequestInfo;
 }
 
 /** A period in which a target was seen in the same state. */
 export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
-  /** The period began with the request in `origin`. Otherwise `origin` is the first listing that shows this state. */
+  /** The period began with `request`. Otherwise `request` is the first listing that shows this state. */
   readonly isChange: boolean;
   readonly first: PacketPosition;
   last: PacketPosition;
@@ -88,16 +88,16 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
 
   #observations(target: Target, id: string): Period<Target, Entry>[] {
     const changes = (this.#changes.get(id) ?? []).map((change) => {
-      const { first } = change.origin;
+      const { first } = change.request;
       return { ...change, isChange: true, first, last: first };
     });
     const listed = this.listings
       .filter(({ filter, byId }) => byId.has(id) || this.#kind.selects(filter, target))
-      .flatMap(({ origin, latest, byId }) =>
-        [origin, latest].map((each) => ({
+      .flatMap(({ request, latest, byId }) =>
+        [request, latest].map((each) => ({
           target,
           entry: byId.get(id) ?? null,
-          origin: each,
+          request: each,
           isChange: false,
           first: each.last,
           last: each.last,

@@ -1,6 +1,6 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
-import { elapsed, inOrder, isAfter } from '../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
+import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
 import { derived, type Model } from '../model/model.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
@@ -31,7 +31,7 @@ export interface FailurePart extends Failure {
 /** The failures in `errors`, which may be the counts of only those exchanges that match a filter. */
 export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
   if (errors === model.errors) return failuresOf(model).map(asOwnPart);
-  const keyOf = ({ origin, code, resource }: Failure) => `${origin.client.serial} ${origin.apiKey} ${code} ${resource?.name}`;
+  const keyOf = ({ request, code, resource }: Failure) => `${request.client.serial} ${request.apiKey} ${code} ${resource?.name}`;
   const episodes = indexed(failuresOf(model), keyOf);
   return errors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
@@ -46,16 +46,16 @@ function asOwnPart(episode: Failure): FailurePart {
 }
 
 export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
-  const { origin, resource, details, first, last } = failure;
-  const topic = resource?.typeName === 'TOPIC' ? topicAt(model, resource.name, origin.server) : null;
+  const { request, resource, details, first, last } = failure;
+  const topic = resource?.typeName === 'TOPIC' ? topicAt(model, resource.name, request.server) : null;
   const groupId = resource?.typeName === 'GROUP' ? resource.name : details.group;
   return {
     ...failure,
     first,
     last,
-    broker: brokerAt(model, origin.server),
+    broker: brokerAt(model, request.server),
     topic,
-    group: groupId === null ? null : groupAt(model, groupId, origin.server),
+    group: groupId === null ? null : groupAt(model, groupId, request.server),
     isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
   };
 }
@@ -67,15 +67,15 @@ export function resourceOfFailure({ resource, topic, group }: Failure): AnyResou
 
 /** The brokers that returned these errors. */
 export function brokersOf(model: Model, failures: readonly Failure[]): Broker[] {
-  const servers = failures.flatMap(({ origin, otherServers }) => [origin.server, ...(otherServers ?? [])]);
+  const servers = failures.flatMap(({ request, otherServers }) => [request.server, ...(otherServers ?? [])]);
   return unique(servers, (server) => brokerAt(model, server));
 }
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
 export function seriesOf<Episode extends Failure>(failures: readonly Episode[]): NonEmpty<Episode>[] {
-  return grouped(inOrder([...failures]), ({ origin, code, resource, broker }) => [
-    origin.client.serial,
-    origin.apiKey,
+  return grouped(inOrder([...failures]), ({ request, code, resource, broker }) => [
+    request.client.serial,
+    request.apiKey,
     code,
     resource?.name,
     broker.clusterId,
@@ -92,7 +92,7 @@ export function countResponses(failures: readonly Failure[]): number {
       grouped(own, ({ code, resource }) => [code, resource]),
       (episodes) => sumOf(episodes, ({ count }) => count),
     );
-  const bySender = grouped(failures, ({ origin, code }) => [origin.client.serial, origin.apiKey, code === THROTTLED]);
+  const bySender = grouped(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);
   return sumOf(bySender, (own) =>
     Math.max(
       mostForOneResource(own),
@@ -101,7 +101,7 @@ export function countResponses(failures: readonly Failure[]): number {
   );
 }
 
-const clientAndError = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
+const clientAndError = ({ request, code }: Failure) => `${request.client.serial} ${code}`;
 
 const failuresWithNames = derived((model) =>
   indexed(
@@ -116,7 +116,7 @@ const failuresWithNames = derived((model) =>
  */
 export function sameErrorsByName(model: Model, failure: Failure): Failure[] {
   return (failuresWithNames(model).get(clientAndError(failure)) ?? []).filter(
-    ({ first, origin }) =>
-      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(model, origin.server, failure.origin.server),
+    ({ first, request }) =>
+      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(model, request.server, failure.request.server),
   );
 }

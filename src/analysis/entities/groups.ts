@@ -1,5 +1,5 @@
 import { interned } from '../../base/collections.ts';
-import type { Server } from '../../origin/server.ts';
+import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { clusterIdOf } from './brokers.ts';
@@ -30,14 +30,14 @@ export function groupAt(model: Model, id: string, server: Server): Group {
 }
 
 /** The group in which the sender of a request reads its topic; null where the capture shows none or several. */
-export function groupOfConsumer(model: Model, { origin, topic }: Pick<PartitionEvent, 'origin' | 'topic'>): Group | null {
-  const id = model.groups.groupOf(origin.client, topic, origin.server);
-  return id === null ? null : groupAt(model, id, origin.server);
+export function groupOfConsumer(model: Model, { request, topic }: Pick<PartitionEvent, 'request' | 'topic'>): Group | null {
+  const id = model.groups.groupOf(request.client, topic, request.server);
+  return id === null ? null : groupAt(model, id, request.server);
 }
 
 /** The requests that were rejected because another client had taken over their id. `group` is null for a transactional id. */
 export function fencingsOf(model: Model) {
   return Array.from(model.exclusiveIds.fencings.values(), (fencing) => {
-    return { ...fencing, group: fencing.group === null ? null : groupAt(model, fencing.group, fencing.origin.server) };
+    return { ...fencing, group: fencing.group === null ? null : groupAt(model, fencing.group, fencing.request.server) };
   });
 }

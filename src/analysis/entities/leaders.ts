@@ -1,5 +1,5 @@
-import { compareTimes, elapsed, isAfter, leastElapsed } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter, leastElapsed } from '../../request/instants.ts';
 import { type LeaderSign, type Service, STALE_MILLIS } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
 import type { ListedState, PartitionState } from '../model/topics.ts';

@@ -3,12 +3,12 @@
 
 import { indexed, maxOf } from '../../base/collections.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../origin/timings.ts';
 import { MIN_TIMEOUT_MILLIS } from '../../protocol/decode/records/resends.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../request/timings.ts';
 import type { Leadership } from '../model/leadership.ts';
 import { derived, type Model } from '../model/model.ts';
 import { type OffsetRange, shareTimestamps } from '../model/offset-ranges.ts';
@@ -28,14 +28,14 @@ export interface Loss {
   readonly partition: Partition;
   readonly leadership: Leadership;
   /** The Produce request; the last one, if batches were merged. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly acks: number;
   /** A lower bound, if the log was truncated within merged batches. */
   readonly records: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
   /** The exchange that shows the loss, and the offset from which the log went on. */
-  readonly proof: Origin;
+  readonly proof: RequestInfo;
   readonly truncatedAt: number;
   /** The broker that acknowledged the records, and the one whose log lacks them. They may be the same. */
   readonly acknowledgedBy: Broker;
@@ -73,13 +73,13 @@ function lossesIn(model: Model, truncated: TruncatedLeadership): Loss[] {
     )
       return [];
     const { proof, offset: truncatedAt } = verdict;
-    const { origin, acks } = range;
+    const { request, acks } = range;
     const firstOffset = firstCutOffset(range, truncatedAt);
     const records = range.records - (firstOffset - range.from);
     if (records <= 0) return [];
     const doubt = verdict.topic === 'unknown' ? 'new-topic' : mayHaveTimedOut(range) && lacksBytes(model) ? 'retry' : null;
     const brokers = { acknowledgedBy, missingAt: brokerAt(model, proof.server) };
-    return { partition, leadership, origin, acks, records, firstOffset, lastOffset: range.to - 1, proof, truncatedAt, doubt, ...brokers };
+    return { partition, leadership, request, acks, records, firstOffset, lastOffset: range.to - 1, proof, truncatedAt, doubt, ...brokers };
   });
 }
 
@@ -93,8 +93,8 @@ function topicAfter(model: Model, truncated: TruncatedLeadership, truncation: Tr
  * Whether a truncation removed some of a range. A range that was acknowledged after it, and beyond the successor's records, is left out:
  * its broker may have become the leader again.
  */
-function isCutOff({ from, to, origin }: OffsetRange, { offset, proof, successor }: Truncation): boolean {
-  return to > offset && (successor === null || from < successor.to || !isAfter(origin.first, proof.last));
+function isCutOff({ from, to, request }: OffsetRange, { offset, proof, successor }: Truncation): boolean {
+  return to > offset && (successor === null || from < successor.to || !isAfter(request.first, proof.last));
 }
 
 /** A log keeps only whole batches (`LogSegment.truncateTo`). */
@@ -103,21 +103,21 @@ function firstCutOffset({ from, checksum }: OffsetRange, truncatedAt: number): n
 }
 
 /** Whether the producer closed the connection before the response, which therefore acknowledged nothing. */
-function isAbandoned({ connection, origin }: OffsetRange): boolean {
-  return connection?.closing?.by === 'client' && isAfter(origin.last, connection.closing.at);
+function isAbandoned({ connection, request }: OffsetRange): boolean {
+  return connection?.closing?.by === 'client' && isAfter(request.last, connection.closing.at);
 }
 
 /** Whether the producer may have timed out: the response was late, and the producer sent nothing more on that connection. */
-function mayHaveTimedOut({ connection, origin }: OffsetRange): boolean {
-  return elapsed(origin.first, origin.last) >= MIN_TIMEOUT_MILLIS && !(connection && isAfter(connection.latestRequest, origin.last));
+function mayHaveTimedOut({ connection, request }: OffsetRange): boolean {
+  return elapsed(request.first, request.last) >= MIN_TIMEOUT_MILLIS && !(connection && isAfter(connection.latestRequest, request.last));
 }
 
 /** Whether `copy` may be a retry of `range`. A producer retries on a new connection, and after a timeout librdkafka builds new batches. */
 function isRetry(copy: OffsetRange, range: OffsetRange): boolean {
   if (!shareTimestamps(copy, range) || copy.isMarker || copy.connection === range.connection) return false;
   if (copy.connection === null) return copy.checksum === range.checksum ? copy.checksum !== null : mayHaveTimedOut(range);
-  if (copy.origin.client !== range.origin.client || !isAfter(copy.origin.first, range.origin.first)) return false;
-  return copy.checksum === null ? copy.origin.server !== range.origin.server : copy.checksum === range.checksum || mayHaveTimedOut(range);
+  if (copy.request.client !== range.request.client || !isAfter(copy.request.first, range.request.first)) return false;
+  return copy.checksum === null ? copy.request.server !== range.request.server : copy.checksum === range.checksum || mayHaveTimedOut(range);
 }
 
 /** Whether the capture may lack requests or responses that were delivered. Connections that were not read at all may not even be Kafka. */
@@ -151,7 +151,7 @@ function isSameTopic(model: Model, truncated: TruncatedLeadership, truncation: T
 function isTopicIdUnchanged(
   model: Model,
   { partition: { topic, index }, leadership, nearby }: TruncatedLeadership,
-  proof: Origin,
+  proof: RequestInfo,
 ): boolean {
   const { topicId, epoch } = leadership;
   if (topicId === null || nearby.some((each) => each.topicId === topicId && isAfter(each.last.first, proof.first))) return true;
@@ -164,11 +164,11 @@ function isNewTopic(model: Model, { partition: { topic }, leadership }: Truncate
   if (topicId === null ? end?.errorCode === UNKNOWN_TOPIC && !hasStopped(leadership, proof) : topicId !== topic.id) return true;
   if (successor?.epoch === 0 && brokerAt(model, proof.server) !== brokerAt(model, first.server)) return true;
   const deletions = operationsOnTopic(model, topic, 'topic-deleted');
-  return deletions.some(({ origin }) => isAfter(origin.first, first.first) && isAfter(proof.last, origin.first));
+  return deletions.some(({ request }) => isAfter(request.first, first.first) && isAfter(proof.last, request.first));
 }
 
 /** Whether the broker closed a producer's connection between the last write and the proof, and not because it was idle. */
-function hasStopped({ ranges, last }: Leadership, proof: Origin): boolean {
+function hasStopped({ ranges, last }: Leadership, proof: RequestInfo): boolean {
   return ranges.some(({ connection }) => {
     if (connection?.closing?.by !== 'server') return false;
     const { latestRequest, closing } = connection;
@@ -177,7 +177,7 @@ function hasStopped({ ranges, last }: Leadership, proof: Origin): boolean {
 }
 
 /** Whether the last ISR that was listed before a broker became the leader lacked that replica. */
-export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Broker, asLeader: Origin): boolean {
+export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Broker, asLeader: RequestInfo): boolean {
   const states = historiesOf(model, partition).flatMap((history) => history.states);
   const before = states.findLast(({ leader, isr, since }) => leader !== nodeId && isr.length > 0 && isAfter(asLeader.last, since));
   return before?.replicas.some((replica) => replica === nodeId && !before.isr.includes(replica)) ?? false;
@@ -191,30 +191,30 @@ const truncatedRanges = derived((model) =>
         return truncation === undefined ? [] : { ...range, partition, from: firstCutOffset(range, truncation.offset) };
       }),
     ),
-    ({ origin }) => origin.endpoint,
+    ({ request }) => request.endpoint,
   ),
 );
 
 /** Whether a batch that a broker appended is no longer in the log, even if a retry wrote its records again. */
-export function isRemoved(model: Model, { origin, topic, partition: index, baseOffset }: Produced): boolean {
-  const partition = topicAt(model, topic, origin.server).partition(index);
-  return (truncatedRanges(model).get(origin.endpoint) ?? []).some(
+export function isRemoved(model: Model, { request, topic, partition: index, baseOffset }: Produced): boolean {
+  const partition = topicAt(model, topic, request.server).partition(index);
+  return (truncatedRanges(model).get(request.endpoint) ?? []).some(
     (range) =>
       range.partition === partition &&
-      range.origin.server === origin.server &&
+      range.request.server === request.server &&
       baseOffset >= range.from &&
       baseOffset < range.to &&
-      !isAfter(origin.first, range.origin.first),
+      !isAfter(request.first, range.request.first),
   );
 }
 
 /** Whether a leader change may have removed one of two acknowledged copies of a batch, although the capture doesn't show it. */
 export function mayBeRemoved(model: Model, original: Produced, retry: Produced): boolean {
   if (original.acks === ACKS_ALL) return false;
-  const { server, last } = retry.origin;
-  if (brokerAt(model, original.origin.server) !== brokerAt(model, server)) return true;
+  const { server, last } = retry.request;
+  if (brokerAt(model, original.request.server) !== brokerAt(model, server)) return true;
   return (model.traffic.logOf(retry)?.history?.leaderships ?? []).some(({ end }) => {
-    const millis = end?.errorCode && end.origin.server === server ? elapsed(last, end.origin.last) : Number.NaN;
+    const millis = end?.errorCode && end.request.server === server ? elapsed(last, end.request.last) : Number.NaN;
     return millis >= 0 && millis < REQUEST_TIMEOUT_MILLIS;
   });
 }

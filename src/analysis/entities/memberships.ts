@@ -1,7 +1,7 @@
 import { indexed, type NonEmpty } from '../../base/collections.ts';
-import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Member } from '../model/members.ts';
 import { derived, type Model } from '../model/model.ts';
 import { type Participant, PENDING } from '../model/participants.ts';
@@ -17,7 +17,7 @@ export interface Membership {
   /** The past and present members, in the order in which they appeared. */
   readonly members: NonEmpty<Member>;
   /** The last request of a member. */
-  readonly latest: Origin;
+  readonly latest: RequestInfo;
   /** Each member in each rebalance. */
   readonly participants: readonly Participant[];
   /** When each rebalance was completed, in order of time. */
@@ -29,7 +29,7 @@ export interface Membership {
 /** The membership of each group of which the capture shows a member. */
 export const memberships = derived((model): ReadonlyMap<Group, Membership> => {
   const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
-  const byGroup = indexed(inRebalances, ({ groupId, origin }) => groupAt(model, groupId, origin.server));
+  const byGroup = indexed(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
   const all = new Map<Group, Membership>();
   for (const [group, members] of indexed(model.groups.members(), (member) => groupOfMember(model, member))) {
     const { latest } = members.reduce((one, other) => (isAfter(other.latest.last, one.latest.last) ? other : one));
@@ -53,7 +53,7 @@ export function membersOf(model: Model, group: Group): readonly Member[] {
 const clientsInGroups = derived((model) => {
   const pairs = new Set<string>();
   for (const { group, members } of memberships(model).values())
-    for (const { origin, latest } of members) for (const { client } of [origin, latest]) pairs.add(`${client.serial} ${group.serial}`);
+    for (const { request, latest } of members) for (const { client } of [request, latest]) pairs.add(`${client.serial} ${group.serial}`);
   return pairs;
 });
 
@@ -90,7 +90,7 @@ export function effectiveRebalances({ participants }: Membership): CountedSpan |
 /** A rebalance is complete with the first response that has its generation. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
-  return Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ origin }]) => origin.last).sort(compareTimes);
+  return Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ request }]) => request.last).sort(compareTimes);
 }
 
 export function countedSpan(times: readonly PacketPosition[]): CountedSpan | null {

@@ -1,5 +1,5 @@
 import { indexed, interned } from '../../base/collections.ts';
-import type { Server } from '../../origin/server.ts';
+import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { GroupOffset } from '../model/offsets.ts';
 import { byTime, type Point } from '../model/series.ts';

@@ -22,7 +22,7 @@ export type Operation =
 /** In order of time. */
 export function operationsOf(model: Model): Operation[] {
   return model.operations.all().map((operation): Operation => {
-    const { server } = operation.origin;
+    const { server } = operation.request;
     if ('topic' in operation) return { ...operation, topic: topicAt(model, operation.topic, server) };
     if ('acl' in operation) return { ...operation, target: resourceAt(model, operation.acl, server) };
     if (!('group' in operation)) return operation;

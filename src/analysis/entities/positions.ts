@@ -1,5 +1,5 @@
 import { indexed } from '../../base/collections.ts';
-import type { Origin } from '../../origin/origin.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
 import type { GroupStart as StoredStart } from '../model/group-starts.ts';
 import { derived, type Model } from '../model/model.ts';
@@ -9,7 +9,7 @@ import { type InPartition, inPartition, type Partition, type Topic, withPartitio
 
 /** A consumer's request for a partition. */
 export interface Reading {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly topic: Topic;
   readonly partition: Partition;
   /** Null if the capture shows no group for the client, or several. */
@@ -26,12 +26,12 @@ export type GroupStart = InPartition<StoredStart> & Reading;
 export const positionsOf = derived((model): FetchPosition[] => {
   const stored = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
   return stored.map((position) => {
-    const { origin, nameOrId: topic } = position;
-    return Object.assign(withPartition(model, position, origin.server), { group: groupOfConsumer(model, { origin, topic }) });
+    const { request, nameOrId: topic } = position;
+    return Object.assign(withPartition(model, position, request.server), { group: groupOfConsumer(model, { request, topic }) });
   });
 });
 
-export const positionsByClient = derived((model) => indexed(positionsOf(model), ({ origin }) => origin.client));
+export const positionsByClient = derived((model) => indexed(positionsOf(model), ({ request }) => request.client));
 
 export function groupStartsOf(model: Model): GroupStart[] {
   return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfConsumer(model, start) }));
@@ -39,5 +39,5 @@ export function groupStartsOf(model: Model): GroupStart[] {
 
 /** The connections that fetch from each broker. */
 export function fetchersByBroker(model: Model) {
-  return indexed(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.origin.server));
+  return indexed(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.request.server));
 }

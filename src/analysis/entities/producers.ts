@@ -1,5 +1,5 @@
 import { grouped, indexed, sumOf } from '../../base/collections.ts';
-import type { Origin } from '../../origin/origin.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
@@ -25,9 +25,9 @@ const abortedWritesIn = derived((model) =>
  * How many records of aborted transactions a connection fetched, at least. Brokers list aborted transactions only for read_committed
  * (`LocalLog.read`), so this uses the aborts that the capture shows at the producers.
  */
-export function abortedRecordsRead(model: Model, { origin, partition, since, firstOffset, furthest }: FetchPosition): number {
+export function abortedRecordsRead(model: Model, { request, partition, since, firstOffset, furthest }: FetchPosition): number {
   // The offsets that a consumer has skipped are not known.
-  if (firstOffset < 0 || since !== origin.first) return 0;
+  if (firstOffset < 0 || since !== request.first) return 0;
   return sumOf(abortedWritesIn(model).get(partition) ?? [], (write) => {
     const unread = Math.max(0, firstOffset - write.firstOffset) + Math.max(0, write.nextOffset - furthest);
     return Math.max(0, write.records - unread);
@@ -45,30 +45,30 @@ export function skewedRecordsOf(model: Model) {
  */
 export const duplicatesOf = derived((model) => {
   // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
-  const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, origin }) => (login === 'expired' ? origin.first : [])));
+  const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, request }) => (login === 'expired' ? request.first : [])));
   const repeats = model.producers.repeats
     .all()
-    .filter(({ original }) => !ignored.has(original.origin.first))
+    .filter(({ original }) => !ignored.has(original.request.first))
     .filter(({ original, retry }) => !isRemoved(model, original) && !isRemoved(model, retry))
     .map(({ original, retry, isProven: areAcknowledged }) => {
       const isProven = areAcknowledged && !mayBeRemoved(model, original, retry);
       return { original, retry: inPartition(model, retry), isProven };
     });
-  return grouped(repeats, ({ retry, isProven }) => [retry.origin.client.serial, retry.topic, isProven]).map((group) => {
+  return grouped(repeats, ({ retry, isProven }) => [retry.request.client.serial, retry.topic, isProven]).map((group) => {
     const batches = grouped(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
     return {
       ...group[0],
       batches: batches.length,
       records: sumOf(group, ({ retry }) => retry.batches.records),
       distinctRecords: sumOf(batches, ([{ retry }]) => retry.batches.records),
-      latest: (group.at(-1) ?? group[0]).retry.origin,
+      latest: (group.at(-1) ?? group[0]).retry.request,
     };
   });
 });
 
 /** The Produce requests with acks=0 that were the last request of their connection. */
-export function unacknowledgedWrites(model: Model): { readonly origin: Origin; readonly topics: readonly Topic[] }[] {
+export function unacknowledgedWrites(model: Model): { readonly request: RequestInfo; readonly topics: readonly Topic[] }[] {
   return [...model.connections.closeTriggers.values()]
     .filter((trigger) => trigger.kind === 'acks-0')
-    .map(({ origin, topics }) => ({ origin, topics: topics.map((topic) => topicAt(model, topic, origin.server)) }));
+    .map(({ request, topics }) => ({ request, topics: topics.map((topic) => topicAt(model, topic, request.server)) }));
 }

@@ -1,5 +1,5 @@
 import { indexed, type NonEmpty } from '../../base/collections.ts';
-import { compareTimes } from '../../origin/instants.ts';
+import { compareTimes } from '../../request/instants.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { ListedState } from '../model/topics.ts';
 import { brokerWithId } from './brokers.ts';

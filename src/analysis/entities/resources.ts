@@ -1,8 +1,8 @@
 import { indexed, unique } from '../../base/collections.ts';
 import type { ConfigChange, ConfigResource } from '../../configs/facts.ts';
-import type { Server } from '../../origin/server.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
+import type { Server } from '../../request/server.ts';
 import type { NamedResource } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
 import { brokerAt, brokerWithId } from './brokers.ts';

@@ -1,5 +1,5 @@
 import { interned } from '../../base/collections.ts';
-import { Server } from '../../origin/server.ts';
+import { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 
 /** Servers that only TCP analysis knows: they had neither a Kafka request nor a TLS handshake. */

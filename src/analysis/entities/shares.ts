@@ -1,5 +1,5 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
-import type { Client } from '../../origin/origin.ts';
+import type { Client } from '../../request/request-info.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { SharePartition as StoredPartition } from '../model/share-partitions.ts';
 import type { DeliveryCounts, ShareEvent, ShareDelivery as StoredDelivery, ShareOffset as StoredOffset } from '../model/shares.ts';
@@ -18,7 +18,7 @@ export type ShareOffset = InShareGroup<StoredOffset>;
 export type SharePartition = InShareGroup<StoredPartition>;
 
 function inShareGroup<Event extends ShareEvent>(model: Model, event: Event): InShareGroup<Event> {
-  return { ...inPartition(model, event), group: groupAt(model, event.group, event.origin.server) };
+  return { ...inPartition(model, event), group: groupAt(model, event.group, event.request.server) };
 }
 
 /**
@@ -26,7 +26,7 @@ function inShareGroup<Event extends ShareEvent>(model: Model, event: Event): InS
  * only those exchanges that match a filter.
  */
 export function shareDeliveriesIn(model: Model, shares = model.shares): ShareDelivery[] {
-  return Array.from(shares.deliveries.values(), (delivery) => ({ ...inShareGroup(model, delivery), client: delivery.origin.client }));
+  return Array.from(shares.deliveries.values(), (delivery) => ({ ...inShareGroup(model, delivery), client: delivery.request.client }));
 }
 
 /** One offset for each share group and partition. `shares` may be the store as it was at an earlier time. */

@@ -1,6 +1,6 @@
 import { indexed, interned, unique } from '../../base/collections.ts';
-import type { Server } from '../../origin/server.ts';
 import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
+import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../model/small-index.ts';
 import type { ListedState } from '../model/topics.ts';
@@ -153,7 +153,7 @@ export function idChangesOf(model: Model) {
 export type InPartition<Fact> = Readonly<Omit<Fact, 'topic' | 'partition'>> & { readonly topic: Topic; readonly partition: Partition };
 
 export function inPartition<Event extends PartitionEvent>(model: Model, event: Event): InPartition<Event> {
-  const topic = topicAt(model, event.topic, event.origin.server);
+  const topic = topicAt(model, event.topic, event.request.server);
   return { ...event, topic, partition: topic.partition(event.partition) };
 }
 
@@ -182,7 +182,7 @@ const allFlows = derived((model) => resolvedFlows(model, model.traffic));
 const flowsByTopic = derived((model) => indexed(allFlows(model), ({ topic }) => topic));
 
 /** What each client wrote and read. */
-export const flowsByClient = derived((model) => indexed(allFlows(model), ({ origin }) => origin.client));
+export const flowsByClient = derived((model) => indexed(allFlows(model), ({ request }) => request.client));
 
 function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
@@ -192,14 +192,14 @@ function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
 }
 
 function resolvedFlow(model: Model, flow: StoredFlow): Flow {
-  const { origin, role, shareGroup, nameOrId: topic } = flow;
-  let group = shareGroup === null ? null : groupAt(model, shareGroup, origin.server);
-  if (role === 'consumer') group ??= groupOfConsumer(model, { origin, topic });
-  return Object.assign(flow, { topic: topicAt(model, topic, origin.server), group });
+  const { request, role, shareGroup, nameOrId: topic } = flow;
+  let group = shareGroup === null ? null : groupAt(model, shareGroup, request.server);
+  if (role === 'consumer') group ??= groupOfConsumer(model, { request, topic });
+  return Object.assign(flow, { topic: topicAt(model, topic, request.server), group });
 }
 
-function keyOfFlow({ origin, role, topic }: Flow): string {
-  return `${origin.client.serial} ${role} ${topic.serial}`;
+function keyOfFlow({ request, role, topic }: Flow): string {
+  return `${request.client.serial} ${role} ${topic.serial}`;
 }
 
 /** What went into a partition and out of it, at all brokers of its cluster. */
@@ -228,7 +228,7 @@ const likelyTopics = derived((model) => {
   if (unnamed.length === 0) return likely;
   const commits = indexed(model.offsets.all(), ({ committer }) => committer?.client);
   const members = indexed(model.groups.members(), ({ latest }) => latest.client);
-  for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ origin }) => origin.client)) {
+  for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ request }) => request.client)) {
     const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(model, nameOrId, server));
     const subscribed = (members.get(client) ?? []).flatMap(
       (member) => model.groups.participants.of(member)?.topics?.map((name) => topicAt(model, name, member.latest.server)) ?? [],

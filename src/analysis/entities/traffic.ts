@@ -1,6 +1,6 @@
-import { isAfter, isLaterThan } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import { compressionTypes } from '../../protocol/schema/enums.ts';
+import { isAfter, isLaterThan } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { GroupOffset } from '../model/offsets.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 
@@ -24,7 +24,7 @@ export function plus(one: number | null, other: number | null): number | null {
   return one === null ? other : one + (other ?? 0);
 }
 
-function later(one: Origin | null, other: Origin | null): Origin | null {
+function later(one: RequestInfo | null, other: RequestInfo | null): RequestInfo | null {
   return one === null || (other !== null && isAfter(other.last, one.last)) ? other : one;
 }
 
@@ -50,7 +50,7 @@ export function joinFlows<Item extends WithoutNames<Flow>>(one: Item, other: Ite
   const errors = new Map(one.errors);
   for (const [code, count] of other.errors ?? []) errors.set(code, count + (errors.get(code) ?? 0));
   return {
-    ...(later(one.origin, other.origin) === one.origin ? one : other),
+    ...(later(one.request, other.request) === one.request ? one : other),
     first: isAfter(one.first, other.first) ? other.first : one.first,
     requests: one.requests + other.requests,
     records: one.records + other.records,

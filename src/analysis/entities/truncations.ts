@@ -6,8 +6,8 @@
 //
 // "Later" is decided by leader epoch. The times of packets decide only where an epoch is unknown.
 
-import { isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { goesBack, type Leadership, type LogHistory } from '../model/leadership.ts';
 import { mayBeSameTopic, NEARBY_LEADERSHIPS } from '../model/losses.ts';
 import { derived, type Model } from '../model/model.ts';
@@ -19,7 +19,7 @@ import { type Partition, topicAt } from './topics.ts';
 export interface Truncation {
   readonly offset: number;
   /** The exchange that shows it. */
-  readonly proof: Origin;
+  readonly proof: RequestInfo;
   /** Null if a leader reported the end of the epoch. */
   readonly successor: Leadership | null;
   /** The last leadership that the successor truncated. What happened between these two explains the truncation. */
@@ -61,7 +61,7 @@ function truncatedIn(model: Model, { topic, partition: index, leaderships }: Log
 
 function evidenceAgainst(leadership: Leadership, nearby: readonly Leadership[]): Evidence[] {
   const { truncation } = leadership;
-  const reported = truncation === null ? [] : [{ offset: truncation.endOffset, proof: truncation.origin, successor: null }];
+  const reported = truncation === null ? [] : [{ offset: truncation.endOffset, proof: truncation.request, successor: null }];
   const successors = nearby.filter((each) => each.from < leadership.to && isLater(each, leadership));
   return [
     ...reported,
@@ -90,7 +90,7 @@ function appendedBelow(leadership: Leadership, successor: Leadership): Evidence 
   const ranges = successor.ranges.toSorted((one, other) => one.from - other.from);
   const back = ranges.find((range) => goesBack(range, leadership));
   const lowest = back && ranges.find((range) => range === back || range.producerId < 0);
-  return lowest && { offset: lowest.from, proof: lowest.origin, successor };
+  return lowest && { offset: lowest.from, proof: lowest.request, successor };
 }
 
 /** The lowest offset at which the successor has other records than a leadership. */
@@ -99,7 +99,7 @@ function overwritten({ ranges, to, epoch }: Leadership, successor: Leadership): 
   const replacements = successor.ranges.filter(({ from }) => from < to);
   for (const range of candidates) {
     const other = replacements.find((each) => isInConflict(range, each, epoch >= 0 && successor.epoch > epoch));
-    if (other !== undefined) return { offset: Math.max(range.from, other.from), proof: other.origin, successor };
+    if (other !== undefined) return { offset: Math.max(range.from, other.from), proof: other.request, successor };
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 import type { Instant } from '../../contract/time.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
 import type { NamedResource } from '../model/errors.ts';
@@ -45,6 +45,6 @@ const envelopes = apiKeysOf('Envelope');
 /**
  * Evidence that lists the requests with the same API and client as this one. If only the forwarded copy was captured, lists the Envelopes.
  */
-export function requestsLike({ apiKey, client, endpoint }: Origin): Evidence {
+export function requestsLike({ apiKey, client, endpoint }: RequestInfo): Evidence {
   return endpoint === client.host ? { view: 'lines', apis: envelopes } : { view: 'lines', apis: [apiKey], clients: [client] };
 }

@@ -1,6 +1,6 @@
 import type { Message } from '../../contract/message.ts';
-import { elapsed, spanOf } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import { elapsed, spanOf } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 
 /** The rank of each kind of harm, worst first. */
 const ranks = {
@@ -43,14 +43,14 @@ export type Harm = (Blocked | Counted) & {
 /** A failure without a duration still costs a retry (`retry.backoff.max.ms`). */
 const MIN_BLOCKED_MILLIS = 1000;
 
-export function countClients(origins: readonly Origin[]): number {
-  return new Set(origins.map(({ client }) => client)).size;
+export function countClients(requests: readonly RequestInfo[]): number {
+  return new Set(requests.map(({ client }) => client)).size;
 }
 
 /** The harm to the senders of these requests: they were blocked from the first request to the last. */
-export function blockedDuring(origins: readonly Origin[]): Blocked {
-  const { first, last } = spanOf(origins);
-  return { kind: 'blocked', clients: countClients(origins), millis: elapsed(first, last) };
+export function blockedDuring(requests: readonly RequestInfo[]): Blocked {
+  const { first, last } = spanOf(requests);
+  return { kind: 'blocked', clients: countClients(requests), millis: elapsed(first, last) };
 }
 
 /** Sorts the worst harm first: by kind, then by count, or by the number of blocked clients times the duration. */

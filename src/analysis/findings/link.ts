@@ -1,6 +1,6 @@
 import { indexed, interned } from '../../base/collections.ts';
 import type { FindingCode } from '../../contract/findings.ts';
-import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../origin/timings.ts';
+import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../request/timings.ts';
 import { type Interval, Intervals, interval } from '../inference/intervals.ts';
 import { compareHarm, type Harm } from './harm.ts';
 import type { Finding, Rule, Subject } from './rule.ts';

@@ -2,10 +2,10 @@ import { indexed, type NonEmpty, unique } from '../../base/collections.ts';
 import { type Message, message, messageText, plain } from '../../contract/message.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import { isGenericId, serviceKey } from '../../contract/service-name.ts';
-import { isAfter, type Span, spanOf } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
+import { isAfter, type Span, spanOf } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { Profile } from '../model/profiles.ts';
 import type { Sentences } from './rule.ts';
@@ -35,7 +35,7 @@ export interface Attempt {
 }
 
 /** Describes the sender of a request, with the software from its client profile. */
-export function attemptOf(model: Model, { client, server, principal }: Pick<Origin, 'client' | 'server' | 'principal'>): Attempt {
+export function attemptOf(model: Model, { client, server, principal }: Pick<RequestInfo, 'client' | 'server' | 'principal'>): Attempt {
   return { client, host: client.host, server, principal, software: onlyOne(model.profiles.of(client)?.software) };
 }
 
@@ -140,7 +140,7 @@ function failedName(failed: NonEmpty<Attempt>, hasSameId: boolean): Message {
 /** The API version of the latest request of this client that the server answered without an error; null if there was none. */
 export function servedApi(
   model: Model,
-  { client, server }: Pick<Origin, 'client' | 'server'>,
+  { client, server }: Pick<RequestInfo, 'client' | 'server'>,
   key: number,
 ): NonNullable<Attempt['api']> | null {
   const version = model.profiles.of(client)?.served?.get(server)?.get(key);

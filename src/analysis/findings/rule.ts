@@ -3,10 +3,10 @@ import type { FindingCode } from '../../contract/findings.ts';
 import type { Message } from '../../contract/message.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import type { Instant } from '../../contract/time.ts';
-import { spanOf } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { spanOf } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import { type AnyResource, namedResource } from '../entities/resources.ts';
@@ -134,7 +134,12 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
 }
 
 /** The fields of a finding that identify the sender of a request. */
-export function sentBy({ client, endpoint, server, principal }: Origin): Pick<Finding, 'client' | 'server' | 'clientId' | 'principal'> {
+export function sentBy({
+  client,
+  endpoint,
+  server,
+  principal,
+}: RequestInfo): Pick<Finding, 'client' | 'server' | 'clientId' | 'principal'> {
   return { client: endpoint, server, clientId: client.id, principal };
 }
 
@@ -152,18 +157,18 @@ export type OwnFields = Pick<Finding, 'title' | 'text'> & Partial<Finding>;
  * sender of the first, and suggests a command that lists requests like the first.
  */
 export function findingFrom(
-  origins: readonly Origin[],
+  requests: readonly RequestInfo[],
   { resource, about, ...fields }: OwnFields & { readonly resource?: AnyResource },
 ): Finding {
-  const first = origins[0] as Origin;
+  const first = requests[0] as RequestInfo;
   return {
-    count: origins.length,
-    ...spanOf(origins),
+    count: requests.length,
+    ...spanOf(requests),
     ...sentBy(first),
     ...(resource && aboutResource(resource)),
     evidence: requestsLike(first),
     ...fields,
-    about: { clients: unique(origins, ({ client }) => client), ...about },
+    about: { clients: unique(requests, ({ client }) => client), ...about },
   };
 }
 
@@ -173,6 +178,6 @@ export function atServers(model: Model, servers: readonly Server[]): Required<Pi
 }
 
 /** The first packet of the latest of these requests, for use as a finding's `proof`. */
-export function latestRequest(origins: readonly Origin[]): PacketPosition | null {
-  return origins.length === 0 ? null : spanOf(origins.map(({ first }) => first)).last;
+export function latestRequest(requests: readonly RequestInfo[]): PacketPosition | null {
+  return requests.length === 0 ? null : spanOf(requests.map(({ first }) => first)).last;
 }

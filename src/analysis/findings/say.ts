@@ -3,11 +3,11 @@ import * as quantities from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
 import { type Message, message, messageText, plain, term, typed } from '../../contract/message.ts';
 import { byServiceKey, type ClientOnHost, countedServiceId, isDefaultId, KnownIds, serviceName } from '../../contract/service-name.ts';
-import type { Client } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import type { Client } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
@@ -135,8 +135,8 @@ export function firstAndCount(first: Message, count: number, noun: string): Mess
 }
 
 /** Who changed something: `client "terraform" (User:ops)`. A client can choose any id, so the principal is added whenever it is known. */
-export function actor(origin: { readonly client: Pick<Client, 'id' | 'host'>; readonly principal: string | null }): Message {
-  const { client: sender, principal: name } = origin;
+export function actor(request: { readonly client: Pick<Client, 'id' | 'host'>; readonly principal: string | null }): Message {
+  const { client: sender, principal: name } = request;
   const isKnown = name !== null && name !== 'User:ANONYMOUS';
   return isKnown ? message`${client(sender)} (${typed('principal', name, safeName(name))})` : client(sender);
 }

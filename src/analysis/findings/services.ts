@@ -1,7 +1,7 @@
 // Folds clients into services, for every list that people read. contract/service-name.ts recognises the ids; this file adds what the whole
 // capture shows: which other ids a pattern must not select, and to which service a client with a generic id belongs.
 //
-//   for (const { name, items } of byService(model, flows, ({ origin }) => origin.client)) …   // a row for each service
+//   for (const { name, items } of byService(model, flows, ({ request }) => request.client)) …   // a row for each service
 //
 // A sentence lists clients with `say.clients`, which folds them by their ids alone.
 
@@ -9,7 +9,7 @@ import { indexed, interned, type NonEmpty, unique } from '../../base/collections
 import { visibleText } from '../../base/text/config-values.ts';
 import { type Message, message, typed } from '../../contract/message.ts';
 import { byServiceKey, isGenericId, KnownIds, serviceId, serviceKey, serviceName } from '../../contract/service-name.ts';
-import type { Client } from '../../origin/origin.ts';
+import type { Client } from '../../request/request-info.ts';
 import { flowsByClient } from '../entities/topics.ts';
 import { derived, type Model } from '../model/model.ts';
 import * as say from './say.ts';

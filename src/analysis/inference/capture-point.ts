@@ -1,10 +1,10 @@
 import { indexed, unique } from '../../base/collections.ts';
 import { isLoopback } from '../../contract/address.ts';
 import type { CapturePoint } from '../../contract/capture-point.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
 import { descriptions } from '../entities/assignments.ts';
 import { type Broker, brokerAt, brokerCount, hasSeveralClusters, sharedAddressesOf } from '../entities/brokers.ts';
 import { failuresOf } from '../entities/failures.ts';
@@ -90,7 +90,7 @@ function groupsSeenAt(model: Model, broker: Broker): Map<Group, PacketPosition> 
     if (at !== null && brokerAt(model, server) === broker && (known === undefined || isAfter(at, known))) groups.set(group, at);
   };
   for (const [group, { latest }] of memberships(model)) add(group, latest.server, latest.first);
-  for (const [group, { members, origin, confirmed }] of descriptions(model)) if (members.length > 0) add(group, origin.server, confirmed);
+  for (const [group, { members, request, confirmed }] of descriptions(model)) if (members.length > 0) add(group, request.server, confirmed);
   for (const { group, server, committed } of committedOffsetsOf(model)) add(group, server, committed.seen);
   return groups;
 }
@@ -103,11 +103,11 @@ export function onlyBrokerOf(model: Model, { host }: { readonly host: string }):
 
 /** This uses only the requests that `traffic` reads, and no TCP analysis, so that `traffic` and `summary` decide alike. */
 const hostsWithSeveralClientHosts = derived((model) => {
-  const origins = [
-    ...flowsOf(model).map(({ origin }) => origin),
-    ...[...model.groups.members()].flatMap(({ origin, latest }) => [origin, latest]),
+  const requests = [
+    ...flowsOf(model).map(({ request }) => request),
+    ...[...model.groups.members()].flatMap(({ request, latest }) => [request, latest]),
     ...committedOffsetsOf(model).flatMap(({ committer }) => committer ?? []),
   ];
-  const byHost = [...indexed(origins, ({ server }) => server.host)];
+  const byHost = [...indexed(requests, ({ server }) => server.host)];
   return new Set(byHost.flatMap(([host, all]) => (all.some(({ client }) => client.host !== all[0].client.host) ? [host] : [])));
 });

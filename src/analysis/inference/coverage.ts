@@ -1,16 +1,16 @@
 import { indexed } from '../../base/collections.ts';
 import { message } from '../../contract/message.ts';
 import type { Instant } from '../../contract/time.ts';
-import { elapsed, spanOf } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
+import { elapsed, spanOf } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { type Connection, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
 import { derived, type Model } from '../model/model.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
 
-/** A server or, if `endpoint` is set, one client connection to that server. An {@link Origin} can be passed as its connection. */
+/** A server or, if `endpoint` is set, one client connection to that server. A {@link RequestInfo} can be passed as its connection. */
 export interface Place {
   readonly server: Server;
   readonly endpoint?: string;
@@ -35,7 +35,7 @@ export function wouldShow(model: Model, { server, endpoint }: Place, from: Packe
 }
 
 /** Whether the capture would have shown the response to a request. Its size prefix is enough, so a short snapshot length doesn't matter. */
-export function wouldShowResponse(model: Model, { server, endpoint, first }: Origin, to: PacketTime | null): boolean {
+export function wouldShowResponse(model: Model, { server, endpoint, first }: RequestInfo, to: PacketTime | null): boolean {
   return !lacksPackets(model) || !hasHole(model, endpoint, server, interval(first, to));
 }
 
@@ -111,14 +111,14 @@ function hasHole({ connections }: Model, endpoint: string, server: Server, [from
 export const uncapturedPeriods = derived((model) => {
   const { connections, servers } = model;
   const connectionsWithHoles = indexed(connections.holes.connections(), ({ server }) => server);
-  const late = indexed(connections.late.values(), ({ origin }) => origin.server);
+  const late = indexed(connections.late.values(), ({ request }) => request.server);
   const uncaptured = new Map<Server, Intervals<Interval>>();
   for (const [server, silences] of indexed(servers.silences(), (each) => each.server)) {
     if (servers.of(server).lastResponse === null) continue;
     const holes = new Intervals(connectionsWithHoles.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) =>
       interval(from, to),
     );
-    const waits = new Intervals(late.get(server) ?? [], ({ origin }) => interval(origin.first, origin.last));
+    const waits = new Intervals(late.get(server) ?? [], ({ request }) => interval(request.first, request.last));
     // If a server's silence contains a TCP gap, the capture missed that period (a rotated file may be missing, for example). The exception
     // is a late response that spans the silence, which proves that the server really was silent.
     const pauses = silences.flatMap(({ from, to }) => {

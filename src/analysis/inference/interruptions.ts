@@ -2,10 +2,10 @@
 
 import { countWhile, indexed, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { connectionOf, tcpConnections } from '../entities/connections.ts';
 import { derived, type Model } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
@@ -17,9 +17,9 @@ import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
  * Until when a request is known to have had no response. Only its own capture counts, since a simultaneous one may have another clock. If
  * the capture was interrupted after the connection's last packet, the response and the end of the connection may both be missing.
  */
-export function pendingUntil(model: Model, origin: Origin): Instant | null {
-  const { server, first } = origin;
-  const lastSeen = connectionOf(model, origin)?.last ?? first;
+export function pendingUntil(model: Model, request: RequestInfo): Instant | null {
+  const { server, first } = request;
+  const lastSeen = connectionOf(model, request)?.last ?? first;
   const likely = nextAfter(likelyInterruptions(model), lastSeen).filter((pause) => respondsAfter(model, server, pause));
   const ownEnd = model.connections.captureSpans[first.capture]?.last;
   return (
@@ -82,8 +82,8 @@ function pausesHidingHandshakes(model: Model): Interval[] {
 /** Connections with requests in flight vanish at the pause, at several brokers that respond afterwards. A single broker may be at fault. */
 function pausesHidingCloses(model: Model): Interval[] {
   const { unanswered, watched } = model.connections;
-  const inFlight = unanswered.all().filter(({ origin }) => origin.responseState === 'in-flight');
-  const vanished = unique(inFlight, ({ origin }) => connectionOf(model, origin)).flatMap((connection) => {
+  const inFlight = unanswered.all().filter(({ request }) => request.responseState === 'in-flight');
+  const vanished = unique(inFlight, ({ request }) => connectionOf(model, request)).flatMap((connection) => {
     if (connection === undefined) return [];
     const { last, server, broker } = connection;
     return nextAfter(watched.pauses(), last)

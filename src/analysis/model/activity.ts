@@ -1,6 +1,6 @@
 import { MAX_CHART_SERIES } from '../../limits.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Server } from '../../request/server.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Counter, Resolution } from './series.ts';
 

@@ -1,5 +1,5 @@
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
-import type { Server } from '../../origin/server.ts';
+import type { Server } from '../../request/server.ts';
 import { type Limits, Store, textLength } from './bounded.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
@@ -47,7 +47,7 @@ export class BatchNames extends Store {
   }
 
   /** Records a batch that a broker appended (Produce) or returned (Fetch). */
-  seen({ topic, partition, origin: { server } }: PartitionEvent, isId: boolean, offset: number, checksum: number): void {
+  seen({ topic, partition, request: { server } }: PartitionEvent, isId: boolean, offset: number, checksum: number): void {
     if (topic.length > LONGEST_NAME) return;
     const index = checksum & (SLOTS - 1);
     const slot = this.#slots[index] ?? { checksum, offset, partition, server, name: null, id: null };

@@ -1,9 +1,9 @@
 import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_ROWS } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { Lookups } from './lookups.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
@@ -15,7 +15,7 @@ export interface AdvertisedAddress extends Pick<Server, 'address' | 'host' | 'po
 
 /** A client that has sent only bootstrap requests so far (`preparingApis`). */
 export interface Bootstrap {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The first few broker addresses that were advertised to the client; empty if the server has no Metadata API. */
   readonly advertised: readonly AdvertisedAddress[];
   /** The client runs on another host than the server. */
@@ -30,12 +30,12 @@ export interface Bootstrap {
 interface SharedAddress {
   readonly address: string;
   readonly nodeIds: readonly number[];
-  readonly origin: Origin;
+  readonly request: RequestInfo;
 }
 
 /** The broker ids or cluster ids that were seen for one server or client. */
 export interface SeenIds {
-  readonly ids: readonly { readonly id: string; readonly origin: Origin }[];
+  readonly ids: readonly { readonly id: string; readonly request: RequestInfo }[];
   latest: string;
   /** An id reappeared after a different one, so both exist at the same time. */
   alternates: boolean;
@@ -45,16 +45,16 @@ export interface SeenIds {
 export class Identities<Key> extends BoundedMap<Key, SeenIds> {
   constructor(limits: Limits) {
     super(limits, 'ids of brokers and clusters', MAX_CLIENTS, ({ ids }) =>
-      ids.reduce((sum, { id, origin }) => sum + id.length + originText(origin), 0),
+      ids.reduce((sum, { id, request }) => sum + id.length + senderTextLength(request), 0),
     );
   }
 
-  seen(key: Key, id: string, origin: Origin): void {
+  seen(key: Key, id: string, request: RequestInfo): void {
     const known = this.get(key) ?? { ids: [], latest: id, alternates: false };
     if (known.ids.some((each) => each.id === id)) {
       known.alternates ||= known.latest !== id;
       known.latest = id;
-    } else if (known.ids.length < MAX_LISTED_PER_CLIENT) this.set(key, { ...known, ids: known.ids.concat({ id, origin }), latest: id });
+    } else if (known.ids.length < MAX_LISTED_PER_CLIENT) this.set(key, { ...known, ids: known.ids.concat({ id, request }), latest: id });
   }
 }
 
@@ -63,7 +63,7 @@ export class Bootstraps extends PerClusterStore {
   readonly unfinished = this.map<Client, Bootstrap>(
     'bootstraps',
     MAX_SUMMARY_ROWS,
-    ({ origin, advertised }) => originText(origin) + textLength(...advertised.map(({ address }) => address)),
+    ({ request, advertised }) => senderTextLength(request) + textLength(...advertised.map(({ address }) => address)),
   );
   /** Servers to which a client on another host sent more than bootstrap requests. */
   readonly reached = this.map<Server, true>('servers', MAX_BROKER_ADDRESSES);

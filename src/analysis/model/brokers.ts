@@ -1,8 +1,8 @@
 import { isIP } from '../../base/platform/node.ts';
 import { hostOf, portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
-import { Server } from '../../origin/server.ts';
-import type { BrokerIdentity, Topology } from '../../origin/topology.ts';
+import { Server } from '../../request/server.ts';
+import type { BrokerIdentity, Topology } from '../../request/topology.ts';
 import { type BoundedMap, Store, textLength } from './bounded.ts';
 
 const LOCALHOST = ['127.0.0.1', '::1'];

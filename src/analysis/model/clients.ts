@@ -1,10 +1,10 @@
 import { clientIdentity } from '../../contract/client-identity.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { Store, textLength } from './bounded.ts';
 
-/** The number of characters from the capture that an origin keeps in memory. */
-export function originText({ client, principal }: Origin): number {
+/** The number of characters from the capture that a `RequestInfo` keeps in memory. */
+export function senderTextLength({ client, principal }: RequestInfo): number {
   return textLength(client.id, principal);
 }
 

@@ -12,16 +12,16 @@ import {
 } from '../../configs/facts.ts';
 import { ConfigHistory, type DatedValue } from '../../configs/history.ts';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../limits.ts';
-import { elapsed, inOrder, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { CREATE_TOPICS, DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
+import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import type { Topics } from './topics.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
@@ -62,8 +62,8 @@ export class Configs {
   }
 
   /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */
-  setCurrentResource(resource: Resource, origin: Origin): void {
-    this.#priority = this.#limits.priorityOf({ resource, origin });
+  setCurrentResource(resource: Resource, request: RequestInfo): void {
+    this.#priority = this.#limits.priorityOf({ resource, request });
   }
 
   /**
@@ -73,12 +73,12 @@ export class Configs {
   described(
     named: Resource,
     { configs, isComplete, absentKeys }: Pick<ResourceDescription, 'configs' | 'isComplete' | 'absentKeys'>,
-    origin: Origin,
+    request: RequestInfo,
     mayExtend: (at: PacketPosition) => boolean,
   ): void {
     const resource = this.#ensure(named, 'described resources');
     if (resource === null) return;
-    const { server, last: at, client } = origin;
+    const { server, last: at, client } = request;
     const { descriptions, openFrom } = resource;
     const reportedClusterId = this.#brokers.reportedClusterOf(server);
     const open = descriptions
@@ -144,7 +144,11 @@ export class Configs {
   }
 
   /** Notes the offsets in a response from the metadata log, before its records are passed to {@link logged}. */
-  fetchedLog({ firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>, clusterId: string | null, { last }: Origin): void {
+  fetchedLog(
+    { firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>,
+    clusterId: string | null,
+    { last }: RequestInfo,
+  ): void {
     const run = this.#runs.get(clusterId);
     if (run === undefined && !this.#reserve('alterations and metadata records', BYTES.record, textLength(clusterId))) return;
     if (run === undefined || firstOffset > run.nextOffset) this.#runs.set(clusterId, { firstOffset, nextOffset, last });
@@ -152,7 +156,7 @@ export class Configs {
   }
 
   /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
-  logged(named: Resource, record: FetchedRecord, clusterId: string | null, fetch: Origin): void {
+  logged(named: Resource, record: FetchedRecord, clusterId: string | null, fetch: RequestInfo): void {
     const { key, value, isOfCreation, offset, at } = record;
     const { server, last, client } = fetch;
     const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
@@ -285,6 +289,6 @@ function bytesOf({ edits: { length } }: ConfigWrite): number {
 }
 
 function textOf(write: ConfigWrite): number {
-  const own = originText(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
+  const own = senderTextLength(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
   return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), own);
 }

@@ -1,8 +1,8 @@
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { Store } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 
 // A follower confirms the records of a Fetch response with the offsets in its next Fetch. The time between the two is spent on the network
@@ -30,18 +30,20 @@ export interface SlowPeriod {
 export interface ReplicationLink {
   readonly nodeId: number;
   /** Its first Fetch that returned uncommitted records. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly delays: CoarseLatency;
   current: SlowPeriod | null;
 }
 
 /** How soon followers confirm the records that their leaders have yet to commit. */
 export class Confirmations extends Store {
-  readonly links = this.map<string, ReplicationLink>('followers', MAX_BROKER_ADDRESSES, ({ origin }) => originText(origin));
-  readonly slowPeriods = this.list<SlowPeriod>('slow periods of followers', MAX_BROKER_ADDRESSES, ({ link }) => originText(link.origin));
+  readonly links = this.map<string, ReplicationLink>('followers', MAX_BROKER_ADDRESSES, ({ request }) => senderTextLength(request));
+  readonly slowPeriods = this.list<SlowPeriod>('slow periods of followers', MAX_BROKER_ADDRESSES, ({ link }) =>
+    senderTextLength(link.request),
+  );
 
-  linkOf(nodeId: number, origin: Origin): ReplicationLink {
-    return this.links.ensure(`${nodeId} ${origin.server}`, () => ({ nodeId, origin, delays: new CoarseLatency(), current: null }));
+  linkOf(nodeId: number, request: RequestInfo): ReplicationLink {
+    return this.links.ensure(`${nodeId} ${request.server}`, () => ({ nodeId, request, delays: new CoarseLatency(), current: null }));
   }
 
   confirmed(link: ReplicationLink, sent: PacketPosition, at: PacketPosition, millis: number): void {

@@ -1,14 +1,14 @@
 import { hostOf } from '../../contract/address.ts';
 import type { NotKafkaRow } from '../../contract/rows.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import type { SecretField } from '../../protocol/decode/secret-fields.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { Store, textLength } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { Holes } from './holes.ts';
 
 /** Nearly all exchanges take less time than this. */
@@ -24,7 +24,7 @@ export interface AllowedWait {
 
 /** A request that is unanswered or in flight, and the state of its connection at that time. */
 export interface Unanswered {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly apiVersion: number;
   /** Its connection was closed or reset while it waited. */
   readonly isEndedByClose: boolean;
@@ -48,7 +48,7 @@ export interface Unanswered {
 }
 
 export interface LateResponse {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The server's processing time: without the wait that the request allowed, and without the time queued behind earlier requests. */
   readonly millis: number;
   readonly needsIsr: boolean;
@@ -57,7 +57,7 @@ export interface LateResponse {
 }
 
 /** An exchange that may make one side close the connection: a Produce with acks=0, or a response that may be too large for the client. */
-export type CloseTrigger = { readonly origin: Origin } & (
+export type CloseTrigger = { readonly request: RequestInfo } & (
   | {
       readonly kind: 'acks-0';
       readonly topics: readonly string[];
@@ -96,13 +96,13 @@ export interface Exposure extends SecretField {
 
 /** A request whose response came after that of a later request. */
 interface Overtaken {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly correlationId: number;
 }
 
 type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition };
 
-const textOf = ({ origin }: { readonly origin: Origin }) => originText(origin);
+const textOf = ({ request }: { readonly request: RequestInfo }) => senderTextLength(request);
 
 /** What happened on connections, besides the contents of messages. */
 export class Connections extends Store {

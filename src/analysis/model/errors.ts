@@ -1,16 +1,16 @@
 import { sumOf } from '../../base/collections.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { MESSAGE_TOO_LARGE } from './splits.ts';
 
@@ -62,7 +62,7 @@ export interface ErrorDetails {
 /** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
 export class Failure {
   /** The first request that failed. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly code: number;
   readonly resource: NamedResource | null;
   readonly details: ErrorDetails;
@@ -85,59 +85,59 @@ export class Failure {
   /** The success after the last error; null if none was seen. */
   recovered: PacketPosition | null = null;
   /** The request of that success. After a size error, it is the first with a batch as large as a refused one. */
-  comparableSuccess: Origin | null = null;
+  comparableSuccess: RequestInfo | null = null;
   /** The longest time between two errors that had a success between them. */
   longestRelapseMillis = 0;
   /** The length of the latest series of errors without a success in between. */
   runCount = 0;
-  latest: Origin;
-  /** The servers that returned the error too, apart from that of `origin`. Null if there are none, which is usual. */
+  latest: RequestInfo;
+  /** The servers that returned the error too, apart from that of `request`. Null if there are none, which is usual. */
   otherServers: Server[] | null = null;
   #runSince: PacketPosition;
   #failing: Set<number> | null = null;
 
-  constructor(origin: Origin, code: number, resource: NamedResource | null, details: ErrorDetails) {
-    this.origin = this.latest = origin;
+  constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
+    this.request = this.latest = request;
     this.code = code;
     this.resource = resource;
     this.details = details;
-    this.longestSince = this.#runSince = origin.last;
+    this.longestSince = this.#runSince = request.last;
   }
 
   get first(): PacketPosition {
-    return this.origin.last;
+    return this.request.last;
   }
 
   get last(): PacketPosition {
     return this.latest.last;
   }
 
-  failed(origin: Origin, partitions: readonly number[]): void {
-    if (this.recovered !== null) this.longestRelapseMillis = Math.max(this.longestRelapseMillis, elapsed(this.last, origin.last) || 0);
+  failed(request: RequestInfo, partitions: readonly number[]): void {
+    if (this.recovered !== null) this.longestRelapseMillis = Math.max(this.longestRelapseMillis, elapsed(this.last, request.last) || 0);
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
-    if (!isAfter(this.last, origin.last)) this.latest = origin;
+    if (!isAfter(this.last, request.last)) this.latest = request;
     if (this.recovered !== null) [this.#runSince, this.runCount, this.recovered] = [this.last, 0, null];
-    if (origin.server !== this.origin.server && !this.otherServers?.includes(origin.server))
-      this.otherServers = [...(this.otherServers ?? []), origin.server];
+    if (request.server !== this.request.server && !this.otherServers?.includes(request.server))
+      this.otherServers = [...(this.otherServers ?? []), request.server];
     this.isResent = false;
     this.comparableSuccess = null;
     this.count++;
     this.longestCount = Math.max(this.longestCount, ++this.runCount);
-    const millis = elapsed(this.#runSince, origin.last);
+    const millis = elapsed(this.#runSince, request.last);
     if (millis > this.longestMillis) [this.longestMillis, this.longestSince] = [millis, this.#runSince];
     this.#failing = new Set(partitions);
   }
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
-  recovers(origin: Origin, { partition, group, batchBytes }: Success): boolean {
-    if (this.resource === null && perBrokerApis.has(origin.apiKey) && origin.server !== this.latest.server) return false;
+  recovers(request: RequestInfo, { partition, group, batchBytes }: Success): boolean {
+    if (this.resource === null && perBrokerApis.has(request.apiKey) && request.server !== this.latest.server) return false;
     // Consumers of different groups may share a client id.
     if (group !== null && this.details.group !== null && group !== this.details.group) return false;
     const isSizeError = sizeErrors.has(this.code);
-    if (isSizeError && this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes) this.comparableSuccess ??= origin;
+    if (isSizeError && this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes) this.comparableSuccess ??= request;
     if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
-    this.recovered = origin.last;
-    if (!isSizeError) this.comparableSuccess = origin;
+    this.recovered = request.last;
+    if (!isSizeError) this.comparableSuccess = request;
     this.#failing = null;
     return true;
   }
@@ -157,55 +157,61 @@ export class Errors extends PerClusterStore {
   readonly #tooLargeBytes = new WeakMap<Client, number>();
 
   /** Counts one response. */
-  failed(origin: Origin, code: number, resource: NamedResource | null, partitions: readonly number[], details: ErrorDetails): Failure {
-    const key = keyOf(origin, resource, details.login);
-    const current = this.#current.get(origin.server, key) ?? [];
-    const latest = current.find((each) => each.code === code && (!this.separatesServers || each.origin.server === origin.server));
+  failed(
+    request: RequestInfo,
+    code: number,
+    resource: NamedResource | null,
+    partitions: readonly number[],
+    details: ErrorDetails,
+  ): Failure {
+    const key = keyOf(request, resource, details.login);
+    const current = this.#current.get(request.server, key) ?? [];
+    const latest = current.find((each) => each.code === code && (!this.separatesServers || each.request.server === request.server));
     let failure = latest;
-    if (failure === undefined || elapsed(failure.last, origin.first) >= PAUSE_MILLIS) {
+    if (failure === undefined || elapsed(failure.last, request.first) >= PAUSE_MILLIS) {
       if (latest !== undefined) this.#past.push(latest);
-      failure = new Failure(origin, code, resource, details);
-      this.#current.set(origin.server, key, current.filter((each) => each !== latest).concat(failure));
+      failure = new Failure(request, code, resource, details);
+      this.#current.set(request.server, key, current.filter((each) => each !== latest).concat(failure));
     }
-    if (code !== THROTTLED && (failure.count === 0 || failure.recovered !== null)) this.#countOpen(origin, 1);
-    failure.failed(origin, partitions);
+    if (code !== THROTTLED && (failure.count === 0 || failure.recovered !== null)) this.#countOpen(request, 1);
+    failure.failed(request, partitions);
     return failure;
   }
 
   /** Whether this client has yet to recover from an error of this API. Only then do its successful responses need to be read. */
-  isFailing({ client, apiKey }: Origin): boolean {
+  isFailing({ client, apiKey }: RequestInfo): boolean {
     return Boolean(this.#open.get(client)?.[apiKey]);
   }
 
   /** Whether a Produce request is large enough to hold a batch like one that was refused as too large. */
-  mayRepeatSize({ client }: Origin, requestBytes: number): boolean {
+  mayRepeatSize({ client }: RequestInfo, requestBytes: number): boolean {
     return requestBytes >= (this.#tooLargeBytes.get(client) ?? Number.POSITIVE_INFINITY);
   }
 
   refusedBatch(failure: Failure, { records, bytes }: { readonly records: number; readonly bytes: number }): void {
-    const { client } = failure.origin;
+    const { client } = failure.request;
     failure.records += records;
     failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || bytes, bytes);
     if (sizeErrors.has(failure.code)) this.#tooLargeBytes.set(client, Math.min(this.#tooLargeBytes.get(client) ?? bytes, bytes));
   }
 
-  succeeded(origin: Origin, success: Success): void {
+  succeeded(request: RequestInfo, success: Success): void {
     // The principal of a connection that began before the capture is unknown, and a retry may use another connection.
-    for (const principal of [origin.principal, origin.principal === null ? ANONYMOUS : null])
-      for (const failure of this.#current.get(origin.server, keyOf({ ...origin, principal }, success.resource, null)) ?? [])
-        if (failure.recovers(origin, success)) this.#countOpen(origin, -1);
+    for (const principal of [request.principal, request.principal === null ? ANONYMOUS : null])
+      for (const failure of this.#current.get(request.server, keyOf({ ...request, principal }, success.resource, null)) ?? [])
+        if (failure.recovers(request, success)) this.#countOpen(request, -1);
   }
 
   /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */
-  sentAgain(origin: Origin, name: string, records: number): void {
-    const current = this.#current.get(origin.server, keyOf(origin, { typeName: 'TOPIC', name }, null));
+  sentAgain(request: RequestInfo, name: string, records: number): void {
+    const current = this.#current.get(request.server, keyOf(request, { typeName: 'TOPIC', name }, null));
     const failure = current?.find(({ code }) => code === MESSAGE_TOO_LARGE);
     if (failure === undefined || failure.records < records) return;
     failure.records -= records;
     failure.isResent = failure.records === 0;
   }
 
-  #countOpen({ client, apiKey }: Origin, change: number): void {
+  #countOpen({ client, apiKey }: RequestInfo, change: number): void {
     const open = this.#open.get(client) ?? {};
     open[apiKey] = (open[apiKey] ?? 0) + change;
     this.#open.set(client, open);
@@ -216,11 +222,14 @@ export class Errors extends PerClusterStore {
   }
 }
 
-function textOf({ origin, resource, details: { message, group, transactionalId, fields, software } }: Failure): number {
-  return originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join(), software?.name, software?.version);
+function textOf({ request, resource, details: { message, group, transactionalId, fields, software } }: Failure): number {
+  return (
+    senderTextLength(request) +
+    textLength(resource?.name, message, group, transactionalId, fields.join(), software?.name, software?.version)
+  );
 }
 
-function keyOf({ client, apiKey, principal, server }: Origin, resource: NamedResource | null, login: SaslFacts | null): string {
+function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: NamedResource | null, login: SaslFacts | null): string {
   return [
     client.serial,
     apiKey,

@@ -1,6 +1,6 @@
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -12,8 +12,8 @@ export interface ExclusiveId {
 
 /** Requests of one client that were rejected because another client (`rival`) had taken over its id. */
 export interface Fencing extends ExclusiveId {
-  readonly origin: Origin;
-  readonly rival: Origin;
+  readonly request: RequestInfo;
+  readonly rival: RequestInfo;
   /** When the rival first used the id. */
   readonly takenAt: PacketPosition;
   readonly errorCode: number;
@@ -23,15 +23,15 @@ export interface Fencing extends ExclusiveId {
 
 /** An EndTxn that was refused for its epoch, but only repeated the commit of a transaction that had succeeded. */
 export interface RepeatedCommit {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly errorCode: number;
   readonly transaction: Transaction;
 }
 
 interface Holding {
   /** The first request with the id on the latest connection that used it (`holder`), and on the connection before that (`previous`). */
-  readonly holder: Origin;
-  readonly previous: Origin | undefined;
+  readonly holder: RequestInfo;
+  readonly previous: RequestInfo | undefined;
   /** When the holder's client first used the id, on any connection. */
   readonly since: PacketPosition;
 }
@@ -39,11 +39,11 @@ interface Holding {
 /** Tracks which client holds each exclusive id, and which clients were fenced as a result. */
 export class ExclusiveIds extends PerClusterStore {
   readonly fencings = this.perCluster<string, Fencing>('fenced clients', MAX_GROUP_MEMBERS);
-  readonly repeatedCommits = this.map<Origin, RepeatedCommit>('repeated commits of transactions', MAX_GROUP_MEMBERS);
+  readonly repeatedCommits = this.map<RequestInfo, RepeatedCommit>('repeated commits of transactions', MAX_GROUP_MEMBERS);
   readonly #holders = this.perCluster<string, Holding>('transactional and instance ids', MAX_GROUP_MEMBERS);
 
   /** Records that the coordinator accepted a request with this id. */
-  held(holder: Origin, used: ExclusiveId): void {
+  held(holder: RequestInfo, used: ExclusiveId): void {
     const key = keyOf(used);
     const known = this.#holders.get(holder.server, key);
     if (known?.holder.endpoint === holder.endpoint) return;
@@ -52,17 +52,17 @@ export class ExclusiveIds extends PerClusterStore {
   }
 
   /** Records a fencing error, but only if another holder of the id was seen: a producer is also fenced when its transaction times out. */
-  fenced(origin: Origin, { group, id }: ExclusiveId, errorCode: number): void {
+  fenced(request: RequestInfo, { group, id }: ExclusiveId, errorCode: number): void {
     const key = keyOf({ group, id });
-    const holding = this.#holders.get(origin.server, key);
+    const holding = this.#holders.get(request.server, key);
     if (holding === undefined) return;
     const { holder: rival, previous, since } = holding;
-    const { client, last } = origin;
+    const { client, last } = request;
     // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
-    if (rival.client === client && previous?.endpoint !== origin.endpoint) return;
+    if (rival.client === client && previous?.endpoint !== request.endpoint) return;
     const takenAt = rival.client === client ? rival.first : since;
-    const create = () => ({ group, id, origin, rival, takenAt, errorCode, count: 0, last });
-    const fencing = this.fencings.ensure(origin.server, `${client.serial} ${key}`, create);
+    const create = () => ({ group, id, request, rival, takenAt, errorCode, count: 0, last });
+    const fencing = this.fencings.ensure(request.server, `${client.serial} ${key}`, create);
     fencing.count++;
     fencing.last = last;
   }

@@ -1,7 +1,7 @@
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../protocol/schema/error-codes.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { Gauge, type Resolution } from './series.ts';
 import type { Fetched } from './traffic-events.ts';
 
@@ -38,7 +38,7 @@ export interface StableOffsetWait {
 
 /** A consumer got OFFSET_OUT_OF_RANGE. Offsets that the capture doesn't show are -1. */
 export interface OffsetReset {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly from: number;
   /** The offset that the consumer fetched next, and the log start offset at that time. */
   to: number;
@@ -53,7 +53,7 @@ export interface OffsetReset {
 /** Where a consumer is in a partition, on one connection. Offsets that the capture doesn't show are -1. */
 export class FetchPosition {
   /** The first Fetch of this partition on the connection. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   readonly index: number;
@@ -92,9 +92,9 @@ export class FetchPosition {
   run: SessionRun | null = null;
   readonly #resolution: Resolution;
 
-  constructor(origin: Origin, topic: string, partition: number, resolution: Resolution) {
-    this.origin = origin;
-    this.since = origin.first;
+  constructor(request: RequestInfo, topic: string, partition: number, resolution: Resolution) {
+    this.request = request;
+    this.since = request.first;
     this.nameOrId = topic;
     this.index = partition;
     this.#resolution = resolution;
@@ -116,7 +116,7 @@ export class FetchPosition {
     this.errorCode = event.errorCode;
     if (event.errorCode !== 0) {
       this.forgotten(run);
-      if (event.errorCode === OFFSET_OUT_OF_RANGE) this.outOfRange(event.origin);
+      if (event.errorCode === OFFSET_OUT_OF_RANGE) this.outOfRange(event.request);
       return;
     }
     if (this.reset?.isOpen) {
@@ -130,19 +130,19 @@ export class FetchPosition {
     this.run = run;
   }
 
-  private outOfRange(origin: Origin): void {
+  private outOfRange(request: RequestInfo): void {
     const { reset } = this;
-    if (reset?.isOpen) reset.last = origin.last;
+    if (reset?.isOpen) reset.last = request.last;
     else {
       const skippedBefore = reset === null || reset.from < 0 ? 0 : reset.skippedBefore + Math.max(0, reset.to - reset.from);
-      this.reset = { origin, from: this.offset, to: -1, logStart: -1, last: origin.last, skippedBefore, isOpen: true };
+      this.reset = { request, from: this.offset, to: -1, logStart: -1, last: request.last, skippedBefore, isOpen: true };
     }
   }
 
   /**
    * Handles a response with records. Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset.
    */
-  private delivered({ origin: { last }, batches, highWatermark }: Fetched): void {
+  private delivered({ request: { last }, batches, highWatermark }: Fetched): void {
     const offset = Math.max(this.offset, batches.firstOffset);
     if (offset === this.reread?.offset) {
       this.reread.count++;
@@ -163,7 +163,7 @@ export class FetchPosition {
     this.behind.set(last, Math.max(0, highWatermark - offset));
   }
 
-  private stableAt({ origin, batches, highWatermark, lastStableOffset: offset }: Fetched, run: SessionRun): void {
+  private stableAt({ request, batches, highWatermark, lastStableOffset: offset }: Fetched, run: SessionRun): void {
     if (this.wait !== null && this.wait.offset !== offset) {
       // A consumer that paused between two fetches didn't wait for the transaction.
       this.forgotten(run);
@@ -175,7 +175,7 @@ export class FetchPosition {
     }
     const hasReached = Math.max(this.offset, batches.nextOffset) >= offset || (this.offset < 0 && batches.bytes === 0);
     if (offset < 0 || offset >= highWatermark || !hasReached) return;
-    this.wait ??= { offset, first: origin.last, until: run, highWatermark, isOver: false, otherMillis: waitMillis(this.longestWait) };
+    this.wait ??= { offset, first: request.last, until: run, highWatermark, isOver: false, otherMillis: waitMillis(this.longestWait) };
     this.wait.until = run;
     this.wait.highWatermark = highWatermark;
   }

@@ -1,9 +1,9 @@
 import { MAX_FETCH_POSITIONS } from '../../limits.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { type Limits, Store } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { FetchPosition, type SessionRun } from './fetch-position.ts';
 import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './series.ts';
@@ -19,7 +19,7 @@ const POSITION_TEXT = 256;
 
 /** A Fetch exchange, apart from its partitions. */
 export interface FetchRound {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly minBytes: number;
   readonly maxWaitMs: number;
   readonly isReadCommitted: boolean;
@@ -65,8 +65,8 @@ export class Fetcher {
 
   constructor(round: FetchRound) {
     this.latest = round;
-    this.run = { previous: round.origin.last, last: round.origin.last };
-    this.text = originText(round.origin);
+    this.run = { previous: round.request.last, last: round.request.last };
+    this.text = senderTextLength(round.request);
   }
 
   position(topic: string, partition: number): FetchPosition | undefined {
@@ -85,25 +85,25 @@ export class Fetcher {
   }
 
   began(round: FetchRound): void {
-    const { origin, sessionEpoch, errorCode } = round;
+    const { request, sessionEpoch, errorCode } = round;
     const continues = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
     if (!continues) this.run = { previous: this.run.previous, last: this.run.last };
     this.run.previous = this.run.last;
-    this.run.last = origin.last;
+    this.run.last = request.last;
     this.isEmpty = errorCode === 0;
     this.hasRecords = this.hasBacklog = false;
     this.latest = round;
     this.rounds++;
     if (sessionEpoch > 0) this.reusesSessions = true;
     if (round.addsSession) this.sessionsAdded++;
-    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, origin.last);
-    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = withOccurrence(this.wrongEpochs, origin.last);
+    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, request.last);
+    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = withOccurrence(this.wrongEpochs, request.last);
   }
 
   /** Called after all partitions of a response to a consumer have been read. */
   ended(): void {
     if (!this.isEmpty) return;
-    const { last } = this.latest.origin;
+    const { last } = this.latest.request;
     if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, last);
     this.#emptyAt = last;
   }
@@ -136,14 +136,14 @@ export class Fetchers extends Store {
   }
 
   forgetReplaced(): void {
-    for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.origin))
+    for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.request))
       for (const [topic, kept] of positions) this.#positions.release(costOf(topic) * itemsOf(kept).length);
   }
 
   /** `stream` is the number of the connection. */
   began(stream: number, round: FetchRound): Fetcher {
     const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
-    if (fetcher.rounds === 0) this.#clients.set(round.origin.client, this.lastRecordsAt(round.origin.client));
+    if (fetcher.rounds === 0) this.#clients.set(round.request.client, this.lastRecordsAt(round.request.client));
     fetcher.began(round);
     return fetcher;
   }
@@ -166,7 +166,7 @@ export class Fetchers extends Store {
   fetched(fetcher: Fetcher, position: FetchPosition | null, event: Fetched): void {
     if (event.errorCode !== 0 || event.batches.bytes > 0) fetcher.isEmpty = false;
     if (event.batches.records > 0) {
-      if (!fetcher.hasRecords) this.#clients.set(event.origin.client, event.origin.last);
+      if (!fetcher.hasRecords) this.#clients.set(event.request.client, event.request.last);
       fetcher.hasRecords = true;
       fetcher.hasBacklog ||= event.batches.nextOffset < (fetcher.latest.isReadCommitted ? event.lastStableOffset : event.highWatermark);
     }
@@ -178,7 +178,7 @@ export class Fetchers extends Store {
     const known = fetcher.position(topic, partition);
     if (known !== undefined) return known;
     if (!this.#positions.take(costOf(topic))) return null;
-    const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
+    const position = new FetchPosition(fetcher.latest.request, topic, partition, this.#resolution);
     fetcher.positions.set(
       topic,
       withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index),

@@ -1,10 +1,10 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { type Assignment, assignmentText, namesText, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
@@ -28,7 +28,7 @@ export interface GroupDescription {
   readonly state: string;
   readonly members: readonly DescribedMember[];
   /** The first exchange that described the group in this way. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The latest response that did. */
   confirmed: PacketPosition;
   /** Of the group's bytes in the response. */
@@ -48,12 +48,12 @@ export class GroupDescriptions extends PerClusterStore {
   }
 
   described(description: GroupDescription): void {
-    this.#latest.set(description.origin.server, description.groupId, description);
+    this.#latest.set(description.request.server, description.groupId, description);
   }
 }
 
-function textOf({ state, members, origin }: GroupDescription): number {
+function textOf({ state, members, request }: GroupDescription): number {
   const memberText = ({ memberId, instanceId, clientId, host, pattern, topics = [], assignment = [] }: DescribedMember) =>
     MEMBER_TEXT + textLength(memberId, instanceId, clientId, host, pattern) + namesText(topics) + assignmentText(assignment);
-  return state.length + originText(origin) + sumOf(members, memberText);
+  return state.length + senderTextLength(request) + sumOf(members, memberText);
 }

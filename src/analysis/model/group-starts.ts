@@ -17,15 +17,15 @@ export class GroupStarts extends PerClusterStore {
   }
 
   uncommitted(event: PartitionEvent): void {
-    this.#starts.ensure(event.origin.server, keyOf(event), () => ({ ...event, end: null }));
+    this.#starts.ensure(event.request.server, keyOf(event), () => ({ ...event, end: null }));
   }
 
   listedEnd(event: PartitionEvent, offset: number): void {
-    const start = this.#starts.get(event.origin.server, keyOf(event));
+    const start = this.#starts.get(event.request.server, keyOf(event));
     if (start !== undefined) start.end ??= offset;
   }
 }
 
-function keyOf({ origin, topic, partition }: PartitionEvent): string {
-  return `${origin.client.serial} ${partition} ${topic}`;
+function keyOf({ request, topic, partition }: PartitionEvent): string {
+  return `${request.client.serial} ${partition} ${topic}`;
 }

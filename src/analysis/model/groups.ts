@@ -1,12 +1,12 @@
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing } from '../../pipeline/kafka/exchange.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
 import { Member, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
@@ -61,7 +61,7 @@ export class Groups extends PerClusterStore {
   readonly #members = this.list<Member>(
     'group members',
     MAX_GROUP_MEMBERS,
-    ({ groupId, firstId, origin }) => groupId.length + firstId.length + originText(origin),
+    ({ groupId, firstId, request }) => groupId.length + firstId.length + senderTextLength(request),
   );
   readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS);
   /** By the client's end of the connection of each member's latest request. */
@@ -83,26 +83,26 @@ export class Groups extends PerClusterStore {
   }
 
   /** Records a request of a member, and returns that member. `isNew`: the member joins the group with this request. */
-  seen(origin: Origin, groupId: string, memberId: string, generation: number, isNew = false): Member {
-    const known = isNew ? undefined : this.member(groupId, memberId, origin.server);
-    const member = known ?? this.#add(origin, groupId, memberId, isNew);
+  seen(request: RequestInfo, groupId: string, memberId: string, generation: number, isNew = false): Member {
+    const known = isNew ? undefined : this.member(groupId, memberId, request.server);
+    const member = known ?? this.#add(request, groupId, memberId, isNew);
     // A request without a response is reported late.
-    if (isAfter(member.latest.last, origin.last)) return member;
-    const hasMoved = member.hasLostCoordinator || origin.endpoint !== member.latest.endpoint;
+    if (isAfter(member.latest.last, request.last)) return member;
+    const hasMoved = member.hasLostCoordinator || request.endpoint !== member.latest.endpoint;
     if (hasMoved || generation > member.generation) {
-      member.steadySince = origin.last;
-      this.#noteGeneration(origin, groupId, generation, isNew);
+      member.steadySince = request.last;
+      this.#noteGeneration(request, groupId, generation, isNew);
     }
     if (hasMoved) {
-      member.connectedSince = origin.last;
+      member.connectedSince = request.last;
       this.#byEndpoint.delete(member.latest.endpoint);
     }
-    if (hasMoved || known === undefined) this.#byEndpoint.set(origin.endpoint, member);
-    if (member.hasLostCoordinator) noteAbsence(member, origin);
+    if (hasMoved || known === undefined) this.#byEndpoint.set(request.endpoint, member);
+    if (member.hasLostCoordinator) noteAbsence(member, request);
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
-    noteSilence(member, origin);
-    member.latest = origin;
+    noteSilence(member, request);
+    member.latest = request;
     return member;
   }
 
@@ -115,13 +115,13 @@ export class Groups extends PerClusterStore {
   }
 
   /** Whether the group had this generation before a request was sent; null if its coordinator showed no generation so far. */
-  hadGeneration({ server, first }: Origin, groupId: string, generation: number): boolean | null {
+  hadGeneration({ server, first }: RequestInfo, groupId: string, generation: number): boolean | null {
     const known = this.#generations.get(`${server} ${groupId}`);
     return known ? known.generation === generation && isAfter(first, known.since) : null;
   }
 
   /** Whether something else than this join began the epoch that the join got. Each join raises the epoch, so two can't begin the same one. */
-  isEarlierEpoch(join: Origin, groupId: string, epoch: number): boolean {
+  isEarlierEpoch(join: RequestInfo, groupId: string, epoch: number): boolean {
     const known = this.#generations.get(`${join.server} ${groupId}`);
     return known?.generation === epoch && (known.isByJoin || isAfter(join.first, known.since));
   }
@@ -136,18 +136,18 @@ export class Groups extends PerClusterStore {
   }
 
   /** The latest member with this `group.instance.id` at the coordinator of a request. */
-  staticMember({ server }: Origin, groupId: string, instanceId: string): Member | undefined {
+  staticMember({ server }: RequestInfo, groupId: string, instanceId: string): Member | undefined {
     return this.#staticMembers.get(`${server} ${memberKey(groupId, instanceId)}`);
   }
 
   /** Records that a new process replaced a static member, under a new member id. */
-  replaced(member: Member, origin: Origin, memberId: string): void {
+  replaced(member: Member, request: RequestInfo, memberId: string): void {
     const { groupId } = member;
-    const { server } = origin;
+    const { server } = request;
     // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
     this.#byMemberId.set(server, memberKey(groupId, member.id), { ...member });
     this.#byMemberId.set(server, memberKey(groupId, memberId), member);
-    this.#addClient(origin, groupId);
+    this.#addClient(request, groupId);
     member.id = memberId;
     member.end = null;
     member.fencedAt = null;
@@ -175,7 +175,7 @@ export class Groups extends PerClusterStore {
 
   ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
     if (how === 'left') this.accepted(member);
-    member.end ??= { how, origin: member.latest, reason: reason ? shortened(reason) : null };
+    member.end ??= { how, request: member.latest, reason: reason ? shortened(reason) : null };
   }
 
   /**
@@ -194,7 +194,7 @@ export class Groups extends PerClusterStore {
   }
 
   /** The member of a generation whose latest request was on the same connection as this one. */
-  memberOn({ endpoint, server }: Origin, groupId: string, generation: number): Member | undefined {
+  memberOn({ endpoint, server }: RequestInfo, groupId: string, generation: number): Member | undefined {
     const member = this.#byEndpoint.get(endpoint);
     return member?.latest.server === server && member.groupId === groupId && member.generation === generation ? member : undefined;
   }
@@ -223,34 +223,34 @@ export class Groups extends PerClusterStore {
     return this.#memberships.get(server, `${client.serial} ${groupId}`) === true;
   }
 
-  #add(origin: Origin, groupId: string, memberId: string, isNew: boolean): Member {
-    const member = new Member(origin, groupId, memberId, isNew);
+  #add(request: RequestInfo, groupId: string, memberId: string, isNew: boolean): Member {
+    const member = new Member(request, groupId, memberId, isNew);
     this.#members.push(member);
-    this.#byMemberId.set(origin.server, memberKey(groupId, memberId), member);
-    this.#addClient(origin, groupId);
+    this.#byMemberId.set(request.server, memberKey(groupId, memberId), member);
+    this.#addClient(request, groupId);
     return member;
   }
 
-  #addClient({ client, server }: Origin, groupId: string): void {
+  #addClient({ client, server }: RequestInfo, groupId: string): void {
     if (this.#onlyGroup.ensure(server, client, () => groupId) !== groupId) this.#onlyGroup.set(server, client, null);
     this.#memberships.set(server, `${client.serial} ${groupId}`, true);
   }
 
-  #noteGeneration({ server, last }: Origin, groupId: string, generation: number, isByJoin: boolean): void {
+  #noteGeneration({ server, last }: RequestInfo, groupId: string, generation: number, isByJoin: boolean): void {
     const key = `${server} ${groupId}`;
     if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: last, isByJoin });
   }
 }
 
-function noteSilence(member: Member, { first: last }: Origin): void {
+function noteSilence(member: Member, { first: last }: RequestInfo): void {
   const { end, silence, latest } = member;
   // If the first request in the capture was already refused, only later ones can show how far apart the member's requests are.
-  if (end !== null && end.origin !== member.origin) return;
+  if (end !== null && end.request !== member.request) return;
   if (elapsed(latest.last, last) > (silence === null ? 0 : elapsed(silence.first, silence.last)))
     member.silence = { first: latest.last, last };
 }
 
-function noteAbsence(member: Member, { first: last }: Origin): void {
+function noteAbsence(member: Member, { first: last }: RequestInfo): void {
   const { absence, latest } = member;
   if (elapsed(latest.last, last) > (absence === null ? 0 : elapsed(absence.first, absence.last)))
     member.absence = { first: latest.last, last };

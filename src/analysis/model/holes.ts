@@ -1,7 +1,7 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
 import { Store } from './bounded.ts';
 
 /** If a connection has more holes than this, the two closest are merged. */

@@ -1,8 +1,8 @@
 import { MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /**
@@ -21,7 +21,7 @@ export type PartitionKey = number | string;
 export interface Service {
   /** The strongest evidence in the period, from weak to strong. */
   kind: 'acks=1' | 'acks=all' | 'follower';
-  readonly first: Origin;
+  readonly first: RequestInfo;
   /** When the latest request was sent. */
   last: PacketPosition;
   readonly previous: LeaderSign | undefined;
@@ -30,7 +30,7 @@ export interface Service {
 /** A message named the leader, but not the ISR. */
 interface NamedLeader {
   readonly kind: 'named';
-  readonly first: Origin;
+  readonly first: RequestInfo;
   readonly leader: number;
   readonly leaderEpoch: number;
   readonly previous: LeaderSign | undefined;
@@ -49,27 +49,27 @@ export class LeaderSigns extends PerClusterStore {
   /** A new period begins after a pause in which the partition's state changed, or another broker may have begun to lead. */
   served(
     key: PartitionKey,
-    origin: Origin,
+    request: RequestInfo,
     kind: Service['kind'],
     states: ReadonlyMap<PartitionKey, { leader: number; since: PacketPosition }>,
   ): void {
     const previous = this.#unshared(key);
     for (let sign = previous, i = 0; sign !== undefined && i < SEARCHED_SIGNS; sign = sign.previous, i++) {
-      if (sign.kind === 'named' || sign.first.server !== origin.server) continue;
-      const pause = elapsed(sign.last, origin.first);
+      if (sign.kind === 'named' || sign.first.server !== request.server) continue;
+      const pause = elapsed(sign.last, request.first);
       if (pause >= STALE_MILLIS && (elapsed(sign.last, states.get(key)?.since ?? null) > 0 || this.#isInterrupted(sign, previous))) break;
-      if (!(pause < 0)) sign.last = origin.first;
+      if (!(pause < 0)) sign.last = request.first;
       if (sign.kind === 'acks=1' || kind === 'follower') sign.kind = kind;
       return;
     }
-    const isOnlyConfirmation = previous === undefined && states.get(key)?.leader === this.brokers.nodeAt(origin.server);
+    const isOnlyConfirmation = previous === undefined && states.get(key)?.leader === this.brokers.nodeAt(request.server);
     if ((isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) || !this.#budget.take()) return;
-    if (this.#shared?.first !== origin) this.#shared = { kind, first: origin, last: origin.first, previous: undefined };
-    this.latest.set(key, previous === undefined ? this.#shared : { kind, first: origin, last: origin.first, previous });
+    if (this.#shared?.first !== request) this.#shared = { kind, first: request, last: request.first, previous: undefined };
+    this.latest.set(key, previous === undefined ? this.#shared : { kind, first: request, last: request.first, previous });
   }
 
   /** `leaderEpoch` is -1 if the message has none. */
-  named(key: PartitionKey, first: Origin, leader: number, leaderEpoch: number): void {
+  named(key: PartitionKey, first: RequestInfo, leader: number, leaderEpoch: number): void {
     const previous = this.#unshared(key);
     for (let sign = previous, i = 0; sign !== undefined && i < SEARCHED_SIGNS; sign = sign.previous, i++)
       if (sign.kind === 'named' && leaderEpoch >= 0 && sign.leaderEpoch >= leaderEpoch) return;

@@ -1,5 +1,5 @@
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { follows, isMergeable, isResentWithin, merge, type OffsetRange, type ProducerConnection, shareOffset } from './offset-ranges.ts';
 import type { Batches, PartitionEvent } from './traffic-events.ts';
 
@@ -42,9 +42,9 @@ export class Leadership {
   batchCount = 1;
   readonly isKnownFromFetches: boolean;
   /** The first exchange, the one whose request was sent last, and the one with the highest offset. */
-  readonly first: Origin;
-  last: Origin;
-  highest: Origin;
+  readonly first: RequestInfo;
+  last: RequestInfo;
+  highest: RequestInfo;
   from: number;
   to: number;
   /** Of all its records, by the producers' clocks; NaN if one has none. */
@@ -58,16 +58,16 @@ export class Leadership {
   /** The offsets below this one are known to be of `epoch` or an earlier one. */
   fetchedTo = 0;
   /** The exchange after which the server's acknowledgements belong to another leadership, and the error code that it gave the producer. */
-  end: { readonly origin: Origin; readonly errorCode: number } | null = null;
+  end: { readonly request: RequestInfo; readonly errorCode: number } | null = null;
   /** The lowest end of its epoch that a later leader reported below `to`. */
   truncation: EpochEnd | null = null;
 
   constructor(range: OffsetRange, topicId: string | null, epoch: number, listedEpoch: number) {
     this.ranges = [range];
     this.isKnownFromFetches = range.connection === null;
-    this.first = range.origin;
-    this.last = range.origin;
-    this.highest = range.origin;
+    this.first = range.request;
+    this.last = range.request;
+    this.highest = range.request;
     this.from = range.from;
     this.to = range.to;
     this.minTimestamp = range.minTimestamp;
@@ -83,11 +83,11 @@ export class Leadership {
     if (range.from < this.from) this.from = range.from;
     if (range.to > this.to) {
       this.to = range.to;
-      this.highest = range.origin;
+      this.highest = range.request;
     }
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
-    if (!isAfter(this.last.first, range.origin.first)) this.last = range.origin;
+    if (!isAfter(this.last.first, range.request.first)) this.last = range.request;
     this.#mergeBurst(range);
   }
 
@@ -97,7 +97,8 @@ export class Leadership {
     if (index <= FIRST_KEPT_APART) return;
     const older = ranges[index - 1] as OffsetRange;
     const newer = ranges[index] as OffsetRange;
-    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.origin.first, latest.origin.first) < BURST_MILLIS)) return;
+    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.request.first, latest.request.first) < BURST_MILLIS))
+      return;
     merge(older, newer);
     ranges.splice(index, 1);
   }
@@ -113,7 +114,7 @@ export class Leadership {
   }
 
   /** Whether the server closed the connection that wrote last, long enough before a request. */
-  mayHaveRestarted({ first }: Origin): boolean {
+  mayHaveRestarted({ first }: RequestInfo): boolean {
     const closing = this.ranges.at(-1)?.connection?.closing;
     return closing?.by === 'server' && elapsed(closing.at, first) >= RESTART_MILLIS;
   }
@@ -156,7 +157,7 @@ export class Leadership {
  * at a higher offset.
  */
 export function goesBack(range: OffsetRange, { to, highest, ranges }: Leadership): boolean {
-  if (range.connection === null || range.from >= to || !follows(range.origin, highest)) return false;
+  if (range.connection === null || range.from >= to || !follows(range.request, highest)) return false;
   if (range.producerId < 0) return !(range.maxTimestamp < (ranges.at(-1) as OffsetRange).minTimestamp);
   const own = ranges.findLast(({ producerId }) => producerId === range.producerId);
   return own !== undefined && range.from < own.to && range.minTimestamp > own.maxTimestamp;

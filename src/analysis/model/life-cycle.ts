@@ -1,9 +1,9 @@
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { apiKeysOf, FETCH } from '../../protocol/schema/api-keys.ts';
 import { apiSet } from '../../protocol/schema/api-set.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 
 /** Requests that every new connection may begin with. */
 const handshakeApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate');
@@ -62,8 +62,8 @@ export interface Reconnect {
  */
 export class LifeCycle {
   /** Its earliest and its latest exchange. */
-  first: Origin;
-  latest: Origin;
+  first: RequestInfo;
+  latest: RequestInfo;
   /** The client started before the capture: a connection was already open, or it used a broker without first asking for it. */
   wasRunning = false;
   restarts = 0;
@@ -88,7 +88,7 @@ export class LifeCycle {
   /** The client has written, read or joined since its latest start. */
   #hasWorked = false;
 
-  constructor(first: Origin) {
+  constructor(first: RequestInfo) {
     this.first = this.latest = first;
   }
 
@@ -119,10 +119,10 @@ export class LifeCycle {
     this.openConnections++;
   }
 
-  requested(origin: Origin): void {
-    const { apiKey } = origin;
-    if (isAfter(origin.last, this.latest.last)) this.latest = origin;
-    if (isAfter(this.first.first, origin.first)) this.first = origin;
+  requested(request: RequestInfo): void {
+    const { apiKey } = request;
+    if (isAfter(request.last, this.latest.last)) this.latest = request;
+    if (isAfter(this.first.first, request.first)) this.first = request;
     if (!this.#hasWorked && workApis.has(apiKey)) {
       this.#hasWorked = true;
       this.quickRuns = 0;

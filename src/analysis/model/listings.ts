@@ -1,16 +1,16 @@
 import { MAX_LISTINGS } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { BoundedList, type Limits } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 
 /** A successful DescribeAcls or DescribeClientQuotas. An entry that matches the filter and isn't listed did not exist at that time. */
 export interface Listing<Filter, Entry> {
   readonly filter: Filter;
   readonly entries: readonly Entry[];
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The latest exchange with the same filter and the same response. */
-  latest: Origin;
+  latest: RequestInfo;
 }
 
 /** The listings of ACLs, or of quotas. Identical listings are merged, so a tool that polls uses no more memory while nothing changes. */
@@ -23,16 +23,16 @@ export class Listings<Filter, Entry> {
       limits,
       what,
       MAX_LISTINGS,
-      ({ question, answer, origin }) => question.length + answer.length + originText(origin),
+      ({ question, answer, request }) => question.length + answer.length + senderTextLength(request),
     );
   }
 
-  listed(origin: Origin, filter: Filter, entries: readonly Entry[]): void {
-    const question = JSON.stringify([this.#changes, `${origin.server}`, filter]);
+  listed(request: RequestInfo, filter: Filter, entries: readonly Entry[]): void {
+    const question = JSON.stringify([this.#changes, `${request.server}`, filter]);
     const answer = JSON.stringify(entries);
     const previous = this.#listings.all().findLast((each) => each.question === question);
-    if (previous?.answer !== answer) this.#listings.push({ filter, entries, origin, latest: origin, question, answer });
-    else if (isAfter(origin.last, previous.latest.last)) previous.latest = origin;
+    if (previous?.answer !== answer) this.#listings.push({ filter, entries, request, latest: request, question, answer });
+    else if (isAfter(request.last, previous.latest.last)) previous.latest = request;
   }
 
   /** Records that a request changed an entry, so that later listings aren't merged with earlier ones. */

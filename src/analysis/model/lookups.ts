@@ -1,11 +1,11 @@
 import { isIP } from '../../base/platform/node.ts';
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { Store } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 
 /** How long a resolver waits for its name servers (`timeout` in resolv.conf(5)). */
 const RESOLVER_TIMEOUT_MILLIS = 5000;
@@ -16,7 +16,7 @@ export interface FailedLookup {
   readonly name: string;
   readonly error: string;
   /** The first Metadata that advertised the name. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly first: PacketPosition;
   last: PacketPosition;
   count: number;
@@ -24,22 +24,22 @@ export interface FailedLookup {
 
 /** DNS lookups of the names that brokers advertise. */
 export class Lookups extends Store {
-  readonly advertised = this.map<string, Origin>('names of brokers', MAX_BROKER_ADDRESSES, originText);
+  readonly advertised = this.map<string, RequestInfo>('names of brokers', MAX_BROKER_ADDRESSES, senderTextLength);
   readonly failures = this.map<string, FailedLookup>('failed DNS lookups', MAX_SUMMARY_ROWS);
   /** When each host last resolved each name. A bootstrap server's name is resolved before it is advertised. */
   readonly #resolvedAt = new Recent<string, PacketPosition>();
 
-  advertise(host: string, origin: Origin): void {
-    if (isIP(host) === 0) this.advertised.ensure(dnsName(host), () => origin);
+  advertise(host: string, request: RequestInfo): void {
+    if (isIP(host) === 0) this.advertised.ensure(dnsName(host), () => request);
   }
 
   failed(host: string, asked: string, error: string, at: PacketPosition): void {
     const name = dnsName(asked);
-    const origin = this.advertised.get(name);
+    const request = this.advertised.get(name);
     const key = `${host} ${name}`;
     // musl asks all name servers at once and takes the first answer (`res_msend.c`), so a slower server's error has no effect.
-    if (origin === undefined || elapsed(this.#resolvedAt.get(key) ?? null, at) < RESOLVER_TIMEOUT_MILLIS) return;
-    const failure = this.failures.ensure(key, () => ({ host, name, error, origin, first: at, last: at, count: 0 }));
+    if (request === undefined || elapsed(this.#resolvedAt.get(key) ?? null, at) < RESOLVER_TIMEOUT_MILLIS) return;
+    const failure = this.failures.ensure(key, () => ({ host, name, error, request, first: at, last: at, count: 0 }));
     failure.last = at;
     failure.count++;
   }

@@ -2,13 +2,13 @@
 // server's node and cluster may become known only later. So entities/truncations.ts compares the leaderships after reading.
 
 import { MAX_ACKNOWLEDGED_BATCHES } from '../../limits.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { BatchHeaders } from '../../protocol/decode/records/batch-headers.ts';
 import { MAGIC } from '../../protocol/schema/record-batch.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { type EpochEnd, goesBack, Leadership, type LogHistory } from './leadership.ts';
@@ -47,7 +47,7 @@ export class Losses extends PerClusterStore {
   }
 
   /** Records a Produce request, and returns the state of its connection. */
-  requested(connection: KafkaConnection, { first }: Origin): ProducerConnection {
+  requested(connection: KafkaConnection, { first }: RequestInfo): ProducerConnection {
     const known = this.#connections.get(connection) ?? this.#addConnection(connection, first);
     if (isAfter(first, known.latestRequest)) known.latestRequest = first;
     return known;
@@ -65,14 +65,14 @@ export class Losses extends PerClusterStore {
   }
 
   produced(log: PartitionLog, event: Produced, connection: ProducerConnection): void {
-    const { origin, errorCode, baseOffset, batches } = event;
+    const { request, errorCode, baseOffset, batches } = event;
     const history = log.history ?? this.#addHistory(log, event);
     if (history === null) return;
-    const current = leadershipOf(history, origin);
-    if (current && (errorCode === NOT_LEADER_OR_FOLLOWER || errorCode === UNKNOWN_TOPIC_OR_PARTITION)) current.end = { origin, errorCode };
+    const current = leadershipOf(history, request);
+    if (current && (errorCode === NOT_LEADER_OR_FOLLOWER || errorCode === UNKNOWN_TOPIC_OR_PARTITION)) current.end = { request, errorCode };
     if (errorCode !== 0 || baseOffset < 0 || batches.records === 0 || batches.problem !== null) return;
     const range = acknowledgedRange(event, connection);
-    const isNext = current?.to === range.from && elapsed(current.last.first, origin.first) < SAME_LEADER_MILLIS;
+    const isNext = current?.to === range.from && elapsed(current.last.first, request.first) < SAME_LEADER_MILLIS;
     if (current === undefined || (!isNext && !this.#isStillLeading(history, current, event))) this.#begin(history, range, event, current);
     else if (range.from >= current.to) this.#add(current, range);
     else this.#addBelowEnd(history, current, range, event);
@@ -83,15 +83,15 @@ export class Losses extends PerClusterStore {
     if (log.history === undefined) this.#link(log, event);
     if (!log.history) return false;
     const { leaderships } = log.history;
-    const { origin, batches } = event;
+    const { request, batches } = event;
     const latest = leaderships[leaderships.length - 1];
-    if (latest?.first.server === origin.server && !latest.isKnownFromFetches && latest.end === null) latest.served(batches);
+    if (latest?.first.server === request.server && !latest.isKnownFromFetches && latest.end === null) latest.served(batches);
     let hasPredecessor = false;
     for (let i = Math.max(0, leaderships.length - NEARBY_LEADERSHIPS); i < leaderships.length; i++) {
       const { isKnownFromFetches, epoch, first, from, batchCount, topicId } = leaderships[i] as Leadership;
       const isFull = isKnownFromFetches && epoch === batches.leaderEpoch && batchCount >= FETCHED_BATCHES && batches.firstOffset >= from;
       if (isFull && mayBeSameTopic(topicId, this.#idOf(event))) return false;
-      hasPredecessor ||= !isKnownFromFetches && epoch < batches.leaderEpoch && first.server !== origin.server;
+      hasPredecessor ||= !isKnownFromFetches && epoch < batches.leaderEpoch && first.server !== request.server;
     }
     return hasPredecessor;
   }
@@ -115,31 +115,31 @@ export class Losses extends PerClusterStore {
 
   /** Marks the leaderships that went beyond the end of an epoch as truncated. */
   epochEnded(end: EpochEnd): void {
-    const { origin, replicaId, endOffset } = end;
+    const { request, replicaId, endOffset } = end;
     const leaderships = this.#logsOfPartition(end).find(({ history }) => history)?.history?.leaderships ?? [];
     const topicId = this.#idOf(end);
     for (const each of leaderships.slice(-NEARBY_LEADERSHIPS)) {
       if (each.isKnownFromFetches || each.to <= endOffset || !mayBeSameTopic(each.topicId, topicId)) continue;
       // A gap can delay a response until its leader has appended more.
-      if (each.first.server === origin.server && isAfter(each.last.first, origin.first)) continue;
+      if (each.first.server === request.server && isAfter(each.last.first, request.first)) continue;
       const isCutOff =
         replicaId >= 0
           ? this.#isFollower(each.first.server, end) && isInFollowersLog(each, end)
           : each.epoch >= 0 && each.epoch <= end.epoch && each.fetchedTo > endOffset;
       if (!isCutOff || (each.truncation?.endOffset ?? each.to) <= endOffset) continue;
       each.truncation = end;
-      each.end ??= { origin, errorCode: 0 };
+      each.end ??= { request, errorCode: 0 };
     }
   }
 
-  #isFollower(server: Server, { origin: { client, server: leader }, replicaId }: EpochEnd): boolean {
+  #isFollower(server: Server, { request: { client, server: leader }, replicaId }: EpochEnd): boolean {
     const nodeId = this.brokers.nodeAt(server);
     return nodeId === null ? server.host === client.host && server.host !== leader.host : nodeId === replicaId;
   }
 
   /** Whether a batch continues `current`: not after a restart, a new topic id or a later epoch. It also sets an epoch that was unknown. */
   #isStillLeading(history: LogHistory, current: Leadership, event: Produced): boolean {
-    if (event.baseOffset !== current.to && current.mayHaveRestarted(event.origin)) return false;
+    if (event.baseOffset !== current.to && current.mayHaveRestarted(event.request)) return false;
     // A request by name may be older than the response with the new id, if that is from another capture.
     const mayBeNewTopic = event.baseOffset < current.to || event.topic !== this.#topics.name(event.topic);
     if (mayBeNewTopic && !mayBeSameTopic(current.topicId, this.#idOf(event))) return false;
@@ -166,11 +166,11 @@ export class Losses extends PerClusterStore {
     if (isShorter) this.#begin(history, range, event, current);
     else if (known === undefined) this.#add(current, range);
     // The producer may have missed the first response, but not this one.
-    else if (known.checksum === range.checksum) Object.assign(known, { origin: range.origin, connection: range.connection });
+    else if (known.checksum === range.checksum) Object.assign(known, { request: range.request, connection: range.connection });
   }
 
   #begin(history: LogHistory, range: OffsetRange, event: Produced, previous: Leadership | undefined): void {
-    if (previous !== undefined) previous.end ??= { origin: event.origin, errorCode: 0 };
+    if (previous !== undefined) previous.end ??= { request: event.request, errorCode: 0 };
     const listedEpoch = this.#stateAt(event)?.leaderEpoch ?? -1;
     this.#push(history, new Leadership(range, this.#idOf(event), this.#ownEpoch(event) ?? -1, listedEpoch));
   }
@@ -224,25 +224,25 @@ export class Losses extends PerClusterStore {
 
   /** The entries of a partition at the servers that may be of its cluster, under its topic's name and id. */
   #logsOfPartition(event: PartitionEvent): PartitionLog[] {
-    const { topic, partition, origin } = event;
+    const { topic, partition, request } = event;
     const logs = this.#traffic
       .logsOf(this.#topics.name(topic), partition)
       .concat(this.#traffic.logsOf(this.#idOf(event) ?? topic, partition));
-    return logs.filter(({ server }) => server === origin.server || this.brokers.mayBeOneCluster(server, origin.server));
+    return logs.filter(({ server }) => server === request.server || this.brokers.mayBeOneCluster(server, request.server));
   }
 
-  #idOf({ topic, origin }: PartitionEvent): string | null {
-    return this.#traffic.isId(topic) || this.#topics.name(topic) !== topic ? topic : this.#topics.id(topic, origin.server);
+  #idOf({ topic, request }: PartitionEvent): string | null {
+    return this.#traffic.isId(topic) || this.#topics.name(topic) !== topic ? topic : this.#topics.id(topic, request.server);
   }
 
   /** The epoch of the partition's state; null unless that state names the event's server as the leader. */
   #ownEpoch(event: PartitionEvent): number | null {
     const state = this.#stateAt(event);
-    return state !== undefined && state.leader === this.brokers.nodeAt(event.origin.server) ? state.leaderEpoch : null;
+    return state !== undefined && state.leader === this.brokers.nodeAt(event.request.server) ? state.leaderEpoch : null;
   }
 
   /** The partition's latest state, unless that was first listed after a response that a gap has delayed. */
-  #stateAt({ topic, partition, origin: { server, last } }: PartitionEvent): ListedState | undefined {
+  #stateAt({ topic, partition, request: { server, last } }: PartitionEvent): ListedState | undefined {
     const state = this.#topics.partition(topic, partition, server);
     return state?.since.capture === last.capture && isAfter(state.since, last) ? undefined : state;
   }
@@ -252,13 +252,13 @@ export class Losses extends PerClusterStore {
  * The leadership to which a response belongs, if that is known already. A gap in a TCP stream delays its exchanges, so the leadership may
  * have ended since, and others may have begun.
  */
-function leadershipOf({ leaderships }: LogHistory, origin: Origin): Leadership | undefined {
+function leadershipOf({ leaderships }: LogHistory, request: RequestInfo): Leadership | undefined {
   for (let i = leaderships.length - 1; i >= 0 && i >= leaderships.length - NEARBY_LEADERSHIPS; i--) {
     const each = leaderships[i] as Leadership;
-    if (each.first.server !== origin.server || each.isKnownFromFetches || follows(each.first, origin)) continue;
+    if (each.first.server !== request.server || each.isKnownFromFetches || follows(each.first, request)) continue;
     if (each.end === null) return each;
     // Without an error, the end is only known to lie between its last batch and the next leadership.
-    return follows(each.end.errorCode === 0 ? each.last : each.end.origin, origin) ? each : undefined;
+    return follows(each.end.errorCode === 0 ? each.last : each.end.request, request) ? each : undefined;
   }
   return undefined;
 }
@@ -272,17 +272,30 @@ export function mayBeSameTopic(topicId: string | null, otherId: string | null): 
   return topicId === null || otherId === null || topicId === otherId;
 }
 
-// A range begins with `from`. With `origin`, it would share a hidden class with the events, and the first merge would recompile their readers.
-function acknowledgedRange({ origin, acks, baseOffset: from, batches }: Produced, connection: ProducerConnection): OffsetRange {
+// A range begins with `from`. With `request`, it would share a hidden class with the events, and the first merge would recompile their
+// readers.
+function acknowledgedRange({ request, acks, baseOffset: from, batches }: Produced, connection: ProducerConnection): OffsetRange {
   const { records, magic, baseTimestamp, producerId } = batches;
   const minTimestamp = magic === MAGIC && baseTimestamp > 0 ? baseTimestamp : Number.NaN;
   // Some producers leave `maxTimestamp` at -1.
   const maxTimestamp = Math.max(minTimestamp, batches.maxTimestamp);
   const checksum = magic === MAGIC ? batches.checksum : null;
-  return { from, to: from + records, records, origin, connection, acks, minTimestamp, maxTimestamp, checksum, producerId, isMarker: false };
+  return {
+    from,
+    to: from + records,
+    records,
+    request,
+    connection,
+    acks,
+    minTimestamp,
+    maxTimestamp,
+    checksum,
+    producerId,
+    isMarker: false,
+  };
 }
 
-function fetchedRange({ origin }: Fetched, header: BatchHeaders): OffsetRange {
+function fetchedRange({ request }: Fetched, header: BatchHeaders): OffsetRange {
   const { baseOffset: from, baseTimestamp, checksum, isControl: isMarker } = header;
   const to = header.lastOffset + 1;
   const minTimestamp = header.hasCreateTimes && baseTimestamp > 0 ? baseTimestamp : Number.NaN;
@@ -291,7 +304,7 @@ function fetchedRange({ origin }: Fetched, header: BatchHeaders): OffsetRange {
     from,
     to,
     records: to - from,
-    origin,
+    request,
     connection: null,
     acks: 0,
     minTimestamp,

@@ -1,6 +1,6 @@
-import type { Span } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Span } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 
 /** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
 const SESSION_TIMEOUT_MILLIS = 45_000;
@@ -16,7 +16,7 @@ export interface Status {
   readonly name: string;
   readonly detail: string;
   /** The first heartbeat of the latest series that got this status. */
-  readonly since: Origin;
+  readonly since: RequestInfo;
 }
 
 /**
@@ -32,10 +32,10 @@ export class Member {
   /** Its `group.instance.id`, which makes it static (KIP-345). */
   instanceId: string | null = null;
   /** Its first request in the capture. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The member joined with that first request, so it wasn't in the group before. */
   readonly isNew: boolean;
-  latest: Origin;
+  latest: RequestInfo;
   /** Null if the capture has only its commits. A consumer group may also have classic members (KIP-848). */
   protocol: 'classic' | 'consumer' | 'share' | 'streams' | null = null;
   /** 0 until it has been part of a generation. */
@@ -62,7 +62,7 @@ export class Member {
   /** When it learned that another member had taken its instance id. */
   fencedAt: PacketPosition | null = null;
   /** The heartbeat whose response revoked partitions; reset to null when the member gets the next epoch (KIP-848). */
-  revocation: Origin | null = null;
+  revocation: RequestInfo | null = null;
   /** How many partitions it has, or active tasks in a Streams group; null where that isn't known, as during a rebalance. */
   assignment: { readonly partitions: number; readonly since: PacketPosition } | null = null;
   /** One of its assignments in the capture was not empty. */
@@ -70,18 +70,18 @@ export class Member {
   /** The statuses in its latest heartbeat response. */
   statuses: readonly Status[] = NO_STATUSES;
   /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
-  end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null = null;
+  end: { readonly how: 'left' | 'removed'; readonly request: RequestInfo; readonly reason: string | null } | null = null;
   /** The latest Fetch response with records that its client had got when the coordinator last accepted a request of the member. */
   fetchedAt: PacketPosition | null = null;
   /** Its last two commits that advanced an offset. The last one may be the commit with which it gave up its partitions. */
   advancedAt: PacketPosition | null = null;
   advancedBefore: PacketPosition | null = null;
 
-  constructor(origin: Origin, groupId: string, id: string, isNew: boolean) {
+  constructor(request: RequestInfo, groupId: string, id: string, isNew: boolean) {
     this.groupId = groupId;
     this.id = this.firstId = id;
-    this.origin = this.latest = origin;
+    this.request = this.latest = request;
     this.isNew = isNew;
-    this.steadySince = this.connectedSince = origin.last;
+    this.steadySince = this.connectedSince = request.last;
   }
 }

@@ -88,8 +88,8 @@ export class Model {
   /** Drops the state of connections that their clients have replaced, so that a live run's memory doesn't grow as clients reconnect. */
   forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
-    takeReplaced(this.producers.senders, ({ latest, origin }) => latest ?? origin);
-    takeReplaced(this.connections.closeTriggers, ({ origin }) => origin);
+    takeReplaced(this.producers.senders, ({ latest, request }) => latest ?? request);
+    takeReplaced(this.connections.closeTriggers, ({ request }) => request);
   }
 }
 

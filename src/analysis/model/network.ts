@@ -1,9 +1,9 @@
 import { hostOf } from '../../contract/address.ts';
 import { MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { Limits, Store, textLength } from './bounded.ts';
 import { Counter, Resolution, secondsOf } from './series.ts';
 
@@ -46,15 +46,15 @@ export class PathMeter implements ByteMeter {
 export class PathUse {
   clients: readonly Client[] = [];
   /** The slowest first, from the request's first byte to the response's last. */
-  slowestProduces: readonly { readonly origin: Origin; readonly millis: number }[] = [];
+  slowestProduces: readonly { readonly request: RequestInfo; readonly millis: number }[] = [];
 
   isAmongSlowest(millis: number): boolean {
     return this.slowestProduces.length < SLOWEST_KEPT || millis > (this.slowestProduces[SLOWEST_KEPT - 1]?.millis ?? 0);
   }
 
-  addSlowProduce(origin: Origin, millis: number): void {
+  addSlowProduce(request: RequestInfo, millis: number): void {
     const at = this.slowestProduces.findLastIndex((each) => each.millis >= millis) + 1;
-    this.slowestProduces = this.slowestProduces.toSpliced(at, 0, { origin, millis }).slice(0, SLOWEST_KEPT);
+    this.slowestProduces = this.slowestProduces.toSpliced(at, 0, { request, millis }).slice(0, SLOWEST_KEPT);
   }
 }
 
@@ -83,7 +83,7 @@ export class Network extends Store {
     super(new Limits());
   }
 
-  opened(stream: number, { client, endpoint, server }: Origin): ConnectionUse {
+  opened(stream: number, { client, endpoint, server }: RequestInfo): ConnectionUse {
     const path = this.#paths.ensure(`${hostOf(endpoint)} ${server.address}`, () => new PathUse());
     if (path.clients.length < MAX_LISTED_PER_CLIENT && !path.clients.includes(client) && this.#listedText.take(textLength(client.id)))
       path.clients = path.clients.concat(client);

@@ -1,9 +1,9 @@
 // Ranges of a partition's offsets, and whether two of them have the same records or different ones.
 
-import { isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing } from '../../pipeline/kafka/exchange.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 
 /** What a producer's connection shows of whether the producer received its responses. */
 export interface ProducerConnection {
@@ -15,7 +15,7 @@ export interface ProducerConnection {
 /** The records at the offsets `[from, to)`: one batch, or several of one connection that were merged. */
 export interface OffsetRange {
   /** The exchange of the last batch. */
-  origin: Origin;
+  request: RequestInfo;
   /** Null for fetched batches. */
   connection: ProducerConnection | null;
   readonly acks: number;
@@ -37,7 +37,7 @@ export interface OffsetRange {
 export function isMergeable(older: OffsetRange, newer: OffsetRange): boolean {
   return (
     older.connection === newer.connection &&
-    older.origin.client === newer.origin.client &&
+    older.request.client === newer.request.client &&
     older.acks === newer.acks &&
     older.producerId === newer.producerId &&
     older.isMarker === newer.isMarker &&
@@ -47,7 +47,7 @@ export function isMergeable(older: OffsetRange, newer: OffsetRange): boolean {
 
 /** Extends `older` by `newer`. */
 export function merge(older: OffsetRange, newer: OffsetRange): void {
-  older.origin = newer.origin;
+  older.request = newer.request;
   older.to = newer.to;
   older.records += newer.records;
   older.minTimestamp = Math.min(older.minTimestamp, newer.minTimestamp);
@@ -70,7 +70,7 @@ export function shareTimestamps(one: OffsetRange, other: OffsetRange): boolean {
 }
 
 /** Whether a request was sent after another's response. The clocks of two captures may differ. */
-export function follows({ first }: Origin, { last }: Origin): boolean {
+export function follows({ first }: RequestInfo, { last }: RequestInfo): boolean {
   return first.capture === last.capture && isAfter(first, last);
 }
 
@@ -84,5 +84,5 @@ export function isInConflict(acknowledged: OffsetRange, other: OffsetRange, isOf
   // Recompression changes a batch's checksum, and compaction its timestamps. Both keep its first and last offset.
   if (other.connection === null) return hasOtherOffsets && !shareTimestamps(acknowledged, other);
   // Concurrent requests of one epoch may be the two legs of a proxy that builds new batches.
-  return acknowledged.checksum === other.checksum ? hasOtherOffsets : isOfLaterEpoch || follows(other.origin, acknowledged.origin);
+  return acknowledged.checksum === other.checksum ? hasOtherOffsets : isOfLaterEpoch || follows(other.request, acknowledged.request);
 }

@@ -1,7 +1,7 @@
 import { MAX_COMMITTED_OFFSETS } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import type { Member } from './members.ts';
@@ -24,7 +24,7 @@ interface Pause {
   readonly from: number;
   /** When OffsetFetch last returned this offset, or a commit last repeated it. */
   readonly confirmed: PacketPosition;
-  readonly endedBy: Origin;
+  readonly endedBy: RequestInfo;
   /** The client and member that had committed before the pause. */
   readonly before: Pick<GroupOffset, 'committer' | 'member'>;
   /**
@@ -69,7 +69,7 @@ export interface GroupOffset {
   readonly server: Server;
   readonly committed: Gauge;
   /** The latest commit; null if the offset is known from OffsetFetch only. */
-  committer: Origin | null;
+  committer: RequestInfo | null;
   member: Member | null;
   commits: number;
   /** The longest pause, if any lasted at least {@link MIN_STALL_SECONDS}. */
@@ -121,7 +121,7 @@ export class Offsets extends PerClusterStore {
     this.#offsets.clear();
   }
 
-  committed(event: Commit, at = event.origin.last): void {
+  committed(event: Commit, at = event.request.last): void {
     const offset = this.#of(event);
     if (event.offset > (offset.committed.value ?? event.offset)) {
       notePause(offset, event);
@@ -129,7 +129,7 @@ export class Offsets extends PerClusterStore {
     }
     offset.member = event.member ?? null;
     offset.committed.set(at, event.offset);
-    offset.committer = event.origin;
+    offset.committer = event.request;
     offset.commits++;
     offset.unsettledCommits = 0;
   }
@@ -138,14 +138,14 @@ export class Offsets extends PerClusterStore {
     return this.#nonMembers.get(server, `${client.serial} ${group}`);
   }
 
-  described(origin: Origin, group: string): void {
-    this.#nonMember(origin, group).hasDescribed = true;
+  described(request: RequestInfo, group: string): void {
+    this.#nonMember(request, group).hasDescribed = true;
   }
 
   /** Records an OffsetCommit from a client that isn't a member. Call this before passing its offsets to {@link committed}. */
-  committedByNonMember(origin: Origin, group: string, events: readonly Committed[]): void {
-    const { endpoint } = origin;
-    const nonMember = this.#nonMember(origin, group);
+  committedByNonMember(request: RequestInfo, group: string, events: readonly Committed[]): void {
+    const { endpoint } = request;
+    const nonMember = this.#nonMember(request, group);
     const isFirst = nonMember.endpoint === null;
     nonMember.isRegular ||= endpoint === nonMember.endpoint;
     nonMember.endpoint = endpoint;
@@ -164,7 +164,7 @@ export class Offsets extends PerClusterStore {
     }
   }
 
-  #nonMember({ client, server }: Origin, group: string): NonMemberClient {
+  #nonMember({ client, server }: RequestInfo, group: string): NonMemberClient {
     return this.#nonMembers.ensure(server, `${client.serial} ${group}`, () => ({
       hasDescribed: false,
       endpoint: null,
@@ -176,7 +176,7 @@ export class Offsets extends PerClusterStore {
   /** Records an offset that the coordinator returned in OffsetFetch. */
   listed(event: Committed): void {
     const offset = this.#of(event);
-    observe(offset.committed, event.origin, event.offset);
+    observe(offset.committed, event.request, event.offset);
     offset.unsettledCommits = 0;
   }
 
@@ -185,8 +185,8 @@ export class Offsets extends PerClusterStore {
    * an outcome that the capture didn't show.
    */
   committedInTransaction({ producerId, producerEpoch: epoch }: Producer, event: Commit): void {
-    const { server } = event.origin;
-    if (this.#open.get(server, producerId)?.epoch !== epoch) this.transactionEnded(producerId, null, event.origin);
+    const { server } = event.request;
+    if (this.#open.get(server, producerId)?.epoch !== epoch) this.transactionEnded(producerId, null, event.request);
     if (!this.#openCommits.take()) return;
     const { commits } = this.#open.ensure(server, producerId, () => ({ epoch, commits: new Map() }));
     const offset = this.#of(event);
@@ -196,7 +196,7 @@ export class Offsets extends PerClusterStore {
   }
 
   /** `isCommitted` is null if the capture doesn't show the outcome. */
-  transactionEnded(producerId: number, isCommitted: boolean | null, { last, server }: Origin): void {
+  transactionEnded(producerId: number, isCommitted: boolean | null, { last, server }: RequestInfo): void {
     for (const [offset, event] of this.#open.get(server, producerId)?.commits ?? []) {
       this.#openCommits.release();
       if (isCommitted !== null) offset.unsettledCommits = 0;
@@ -205,7 +205,7 @@ export class Offsets extends PerClusterStore {
     this.#open.delete(server, producerId);
   }
 
-  #of({ origin: { server }, group, topic, partition }: Committed): GroupOffset {
+  #of({ request: { server }, group, topic, partition }: Committed): GroupOffset {
     const create = () => ({
       groupId: group,
       nameOrId: topic,
@@ -232,12 +232,12 @@ function noteProgress(member: Member, at: PacketPosition): void {
   member.advancedAt = at;
 }
 
-function notePause(offset: GroupOffset, { origin, member = null }: Commit): void {
+function notePause(offset: GroupOffset, { request, member = null }: Commit): void {
   const { committed, pause } = offset;
   const { last, seen } = committed;
   if (last === null || seen === null) return;
-  if (secondsOf(origin.last) - last.time < (pause === null ? MIN_STALL_SECONDS : secondsOf(pause.endedBy.last) - pause.from)) return;
+  if (secondsOf(request.last) - last.time < (pause === null ? MIN_STALL_SECONDS : secondsOf(pause.endedBy.last) - pause.from)) return;
   const isOneMember = member !== null && secondsOf(member.connectedSince) <= secondsOf(seen);
   const before = { committer: offset.committer, member: offset.member };
-  offset.pause = { offset: last.value, from: last.time, confirmed: seen, endedBy: origin, before, isOneMember };
+  offset.pause = { offset: last.value, from: last.time, confirmed: seen, endedBy: request, before, isOneMember };
 }

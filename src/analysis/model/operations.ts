@@ -1,9 +1,9 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { compareTimes, elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { Acl, AclFilter } from '../../protocol/schema/acls.ts';
 import type { Quota, QuotaEntity, QuotaFilter } from '../../protocol/schema/quotas.ts';
+import { compareTimes, elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
 import { Listings } from './listings.ts';
 import type { OffsetMove } from './offsets.ts';
@@ -26,19 +26,19 @@ export type Action =
   | { readonly kind: 'quota'; readonly entity: QuotaEntity; readonly key: string; readonly value: number | null }
   | { readonly kind: 'credential-set' | 'credential-deleted'; readonly user: string; readonly mechanism: string };
 
-export type Operation = Action & { readonly origin: Origin };
+export type Operation = Action & { readonly request: RequestInfo };
 
 /** Admin operations other than changes of configs. */
 export class Operations extends PerClusterStore {
   readonly aclListings = new Listings<AclFilter, Acl>(this.limits, 'lists of ACLs');
   readonly quotaListings = new Listings<QuotaFilter, Quota>(this.limits, 'lists of quotas');
-  readonly #operations = this.list<{ readonly action: Action; origin: Origin }>(
+  readonly #operations = this.list<{ readonly action: Action; request: RequestInfo }>(
     'admin operations',
     MAX_SUMMARY_ROWS,
-    ({ action, origin }) => textLength(JSON.stringify(action), origin.client.id),
+    ({ action, request }) => textLength(JSON.stringify(action), request.client.id),
   );
   /** By client id and action. */
-  readonly #latest = this.perCluster<string, { origin: Origin }>('admin operations', MAX_SUMMARY_ROWS);
+  readonly #latest = this.perCluster<string, { request: RequestInfo }>('admin operations', MAX_SUMMARY_ROWS);
   /** The periodic actions that have been recorded, by client and action. */
   readonly #periodic = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
   /** By partition and topic, the replicas that a listed reassignment was adding. */
@@ -50,28 +50,28 @@ export class Operations extends PerClusterStore {
     return this.#recorded === this.#operations.size;
   }
 
-  done(origin: Origin, action: Action): void {
-    if (this.#isRepetition(origin, action)) return;
-    const key = JSON.stringify([origin.client.id, action]);
-    const earlier = this.#latest.get(origin.server, key);
+  done(request: RequestInfo, action: Action): void {
+    if (this.#isRepetition(request, action)) return;
+    const key = JSON.stringify([request.client.id, action]);
+    const earlier = this.#latest.get(request.server, key);
     // A request begins before, and completes after, the copy that a broker or a proxy forwards. That copy may come from another host.
-    if (earlier && elapsed(origin.first, earlier.origin.first) >= 0) {
-      earlier.origin = { ...origin, principal: origin.principal ?? earlier.origin.principal };
+    if (earlier && elapsed(request.first, earlier.request.first) >= 0) {
+      earlier.request = { ...request, principal: request.principal ?? earlier.request.principal };
       return;
     }
-    const operation = { action, origin };
+    const operation = { action, request };
     if ('acl' in action) this.aclListings.changed();
     if (action.kind === 'quota') this.quotaListings.changed();
     this.#recorded++;
     this.#operations.push(operation);
-    this.#latest.set(origin.server, key, operation);
+    this.#latest.set(request.server, key, operation);
   }
 
   /**
    * Whether a periodic action was already recorded. Consumers that assign their own partitions commit offsets every few seconds, and Kafka
    * Streams deletes records as often. Only the first occurrence is recorded.
    */
-  #isRepetition({ client, server }: Origin, action: Action): boolean {
+  #isRepetition({ client, server }: RequestInfo, action: Action): boolean {
     if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
     const key = JSON.stringify([client.serial, action]);
     if (this.#periodic.get(server, key)) return true;
@@ -91,7 +91,7 @@ export class Operations extends PerClusterStore {
   all(): Operation[] {
     return this.#operations
       .all()
-      .map(({ action, origin }) => ({ ...action, origin }))
-      .sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+      .map(({ action, request }) => ({ ...action, request }))
+      .sort((one, other) => compareTimes(one.request.first, other.request.first));
   }
 }

@@ -1,9 +1,9 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { textLength } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import type { Member } from './members.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
@@ -29,11 +29,11 @@ interface Facts extends Subscribed {
   /** Absent if the member appears only in the group leader's messages. */
   readonly member?: Member;
   /** Its first JoinGroup; or its heartbeats from the revocation to the new epoch (KIP-848). */
-  readonly join?: Origin | undefined;
+  readonly join?: RequestInfo | undefined;
   /** The time from the response that revoked partitions until the member confirmed that (KIP-848). */
   readonly revocationMillis?: number | undefined;
   /** Its first SyncGroup. */
-  readonly sync?: Origin | undefined;
+  readonly sync?: RequestInfo | undefined;
   /** It was in no earlier generation. */
   readonly isNew?: boolean | undefined;
   /** It joined a generation that the group already had, as a static member does after a restart. */
@@ -55,7 +55,7 @@ export interface Participant extends Facts {
   readonly generation: number;
   readonly memberId: string;
   /** The first exchange that showed it. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
 }
 
 /** Which members took part in which rebalance. inference/groups/rebalances.ts assembles whole rebalances from these entries. */
@@ -77,13 +77,13 @@ export class Participants extends PerClusterStore {
     return this.#all.get(latest.server, keyOf(groupId, generation, id));
   }
 
-  learned(origin: Origin, groupId: string, generation: number, memberId: string, facts: Facts): void {
+  learned(request: RequestInfo, groupId: string, generation: number, memberId: string, facts: Facts): void {
     const key = keyOf(groupId, generation, memberId);
-    const known = this.#all.get(origin.server, key);
+    const known = this.#all.get(request.server, key);
     const topics = known?.topics ?? (facts.topics && this.#shared(facts.topics, key));
     // A member may repeat its requests in one generation, long after the rebalance.
     const firsts = known && generation !== PENDING && { join: earlier(known.join, facts.join), sync: earlier(known.sync, facts.sync) };
-    this.#all.set(origin.server, key, { groupId, generation, memberId, origin, ...known, ...facts, topics, ...firsts });
+    this.#all.set(request.server, key, { groupId, generation, memberId, request, ...known, ...facts, topics, ...firsts });
   }
 
   #shared(topics: readonly string[], key: string): readonly string[] {
@@ -94,10 +94,10 @@ export class Participants extends PerClusterStore {
     return this.#latestTopics;
   }
 
-  #textOf({ groupId, generation, memberId, origin, topics = [], assignors = [], assignment = [], ...facts }: Participant): number {
+  #textOf({ groupId, generation, memberId, request, topics = [], assignors = [], assignment = [], ...facts }: Participant): number {
     const own = this.#firstSubscribers.get(topics) === keyOf(groupId, generation, memberId) ? topics : [];
     const lists = namesText([...own, ...assignors]) + assignmentText(assignment);
-    return lists + originText(origin) + textLength(facts.leaderId, facts.assignor, facts.reason, facts.pattern);
+    return lists + senderTextLength(request) + textLength(facts.leaderId, facts.assignor, facts.reason, facts.pattern);
   }
 }
 
@@ -116,7 +116,7 @@ export function countPartitions(assignment: Assignment): number {
 }
 
 /** Compares times, because a request without a response is reported late. */
-function earlier(one: Origin | undefined, other: Origin | undefined): Origin | undefined {
+function earlier(one: RequestInfo | undefined, other: RequestInfo | undefined): RequestInfo | undefined {
   return one === undefined || (other !== undefined && isAfter(one.first, other.first)) ? other : one;
 }
 

@@ -1,4 +1,4 @@
-import { isAfter } from '../../origin/instants.ts';
+import { isAfter } from '../../request/instants.ts';
 import type { Sighting } from './topic-ids.ts';
 
 /** The partition count of a topic in one response. */
@@ -8,7 +8,7 @@ export interface ListedCount {
   readonly topicId: string | null;
   /** Of partition 0; -1 before Metadata version 7. */
   readonly leaderEpoch: number;
-  readonly origin: Sighting;
+  readonly request: Sighting;
 }
 
 /** The last response with a topic's old partition count, and the first one with a higher count. */
@@ -33,10 +33,10 @@ export function compareCounts(known: ListedCount, listed: ListedCount): 'increas
   if (listed.count < known.count) {
     if (isSameTopic) return 'stale';
     // One broker's metadata never goes back.
-    return listed.origin.server === known.origin.server ? 'current' : 'maybe-stale';
+    return listed.request.server === known.request.server ? 'current' : 'maybe-stale';
   }
   const hasEpochStartedOver = listed.leaderEpoch >= 0 && listed.leaderEpoch < known.leaderEpoch;
   // An exchange that follows a gap in the TCP stream is reported late.
-  const isLate = isAfter(known.origin.last, listed.origin.last);
+  const isLate = isAfter(known.request.last, listed.request.last);
   return hasEpochStartedOver || isLate ? 'current' : 'increased';
 }

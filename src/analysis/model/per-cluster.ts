@@ -1,6 +1,6 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_CLUSTERS_PER_NAME } from '../../limits.ts';
-import type { Server } from '../../origin/server.ts';
+import type { Server } from '../../request/server.ts';
 import { BoundedMap, type Limits, Store } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 

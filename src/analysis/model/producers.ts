@@ -1,10 +1,10 @@
 import { MAX_ACKNOWLEDGED_BATCHES, MAX_PRODUCERS } from '../../limits.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { Topics } from './topics.ts';
@@ -19,13 +19,13 @@ const MAX_BEHIND_MILLIS = 86_400_000;
 
 /** The accepted Produce requests of one connection. */
 export interface Sender {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** Milliseconds from a batch's newest timestamp to its acknowledgement, plus the offset between two clocks. */
   readonly delay: Gauge;
   /** The sum of response and throttle times. */
   waitedMillis: number;
   newestTimestamp: number;
-  latest: Origin | null;
+  latest: RequestInfo | null;
 }
 
 /** What one client wrote to one topic with timestamps far from the capture's clock. The partition and offset are of the first batch. */
@@ -33,7 +33,7 @@ export interface SkewedRecords extends PartitionEvent {
   readonly timestamp: number;
   readonly baseOffset: number;
   records: number;
-  latest: Origin;
+  latest: RequestInfo;
   /** The log start offset is now beyond the first batch. */
   isDeleted: boolean;
 }
@@ -47,22 +47,22 @@ export interface Repeat {
 }
 
 /** Milliseconds by which a timestamp is ahead of its request; NaN in a capture without times. */
-export function skewOf({ first }: Origin, timestamp: number): number {
+export function skewOf({ first }: RequestInfo, timestamp: number): number {
   return timestamp - first.seconds * 1000 - first.nanos / 1e6;
 }
 
-export function isSkewed(origin: Origin, timestamp: number): boolean {
-  const skew = skewOf(origin, timestamp);
+export function isSkewed(request: RequestInfo, timestamp: number): boolean {
+  const skew = skewOf(request, timestamp);
   return skew > MAX_AHEAD_MILLIS || skew < -MAX_BEHIND_MILLIS;
 }
 
 /** What rules need of producers besides their volume. */
 export class Producers extends PerClusterStore {
-  readonly senders = this.map<number, Sender>('producing connections', MAX_PRODUCERS, ({ origin }) => originText(origin));
-  readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) =>
-    originText(origin),
+  readonly senders = this.map<number, Sender>('producing connections', MAX_PRODUCERS, ({ request }) => senderTextLength(request));
+  readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ request }) =>
+    senderTextLength(request),
   );
-  readonly repeats = this.list<Repeat>('duplicated batches', MAX_ACKNOWLEDGED_BATCHES, ({ retry }) => originText(retry.origin));
+  readonly repeats = this.list<Repeat>('duplicated batches', MAX_ACKNOWLEDGED_BATCHES, ({ retry }) => senderTextLength(retry.request));
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
   readonly #topics: Topics;
   readonly #resolution: Resolution;
@@ -75,52 +75,52 @@ export class Producers extends PerClusterStore {
 
   /** `stream` is the number of the connection. */
   sent(stream: number, event: Produced, throttleMillis = 0): void {
-    const { origin, acks, errorCode } = event;
+    const { request, acks, errorCode } = event;
     const { maxTimestamp } = event.batches;
     this.#checkResend(stream, event);
-    if ((errorCode === 0 || acks === 0) && maxTimestamp > 0 && isSkewed(origin, maxTimestamp)) this.#wroteSkewed(event);
+    if ((errorCode === 0 || acks === 0) && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#wroteSkewed(event);
     if (errorCode !== 0) return;
     const sender = this.senders.ensure(stream, () => ({
-      origin,
+      request,
       delay: new Gauge(this.#resolution),
       waitedMillis: 0,
       newestTimestamp: 0,
       latest: null,
     }));
-    if (sender.latest === origin) return;
-    sender.latest = origin;
-    sender.waitedMillis += elapsed(origin.first, origin.last) + throttleMillis;
+    if (sender.latest === request) return;
+    sender.latest = request;
+    sender.waitedMillis += elapsed(request.first, request.last) + throttleMillis;
     if (maxTimestamp <= sender.newestTimestamp) return;
     sender.newestTimestamp = maxTimestamp;
-    sender.delay.set(origin.last, Math.round((secondsOf(origin.last) * 1000 - maxTimestamp) / DELAY_STEP_MILLIS) * DELAY_STEP_MILLIS);
+    sender.delay.set(request.last, Math.round((secondsOf(request.last) * 1000 - maxTimestamp) / DELAY_STEP_MILLIS) * DELAY_STEP_MILLIS);
   }
 
-  #wroteSkewed({ origin, topic, partition, baseOffset, logStartOffset, batches: { maxTimestamp: timestamp, records } }: Produced): void {
-    const create = () => ({ origin, topic, partition, baseOffset, timestamp, records: 0, latest: origin, isDeleted: false });
-    const skewed = this.skewed.ensure(origin.server, `${origin.client.serial} ${topic}`, create);
+  #wroteSkewed({ request, topic, partition, baseOffset, logStartOffset, batches: { maxTimestamp: timestamp, records } }: Produced): void {
+    const create = () => ({ request, topic, partition, baseOffset, timestamp, records: 0, latest: request, isDeleted: false });
+    const skewed = this.skewed.ensure(request.server, `${request.client.serial} ${topic}`, create);
     skewed.records += records;
-    skewed.latest = origin;
+    skewed.latest = request;
     skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;
   }
 
   /** Records the batches that a non-idempotent producer wrote twice, or may have written twice. */
   #checkResend(stream: number, event: Produced): void {
-    const { origin, topic, partition, acks, errorCode, baseOffset } = event;
+    const { request, topic, partition, acks, errorCode, baseOffset } = event;
     const { checksum, maxTimestamp, producerId } = event.batches;
     // Without timestamps, identical batches may simply hold identical values and be no retry.
     if (producerId >= 0 || maxTimestamp <= 0 || acks === 0) return;
     const resend = this.#resends.check({
-      client: origin.client,
+      client: request.client,
       stream,
       topic,
       partition,
       // The same batch in another topic or cluster is no retry, and must not displace this one.
-      checksum: checksum ^ this.#topics.serialOf(topic, origin.server),
+      checksum: checksum ^ this.#topics.serialOf(topic, request.server),
       maxTimestamp,
       errorCode,
       baseOffset,
-      sentAt: secondsOf(origin.first) * 1000,
-      answeredAt: secondsOf(origin.last) * 1000,
+      sentAt: secondsOf(request.first) * 1000,
+      answeredAt: secondsOf(request.last) * 1000,
       event,
     });
     if (resend === null || resend.kind === 'retry') return;

@@ -1,9 +1,9 @@
 import type { Software } from '../../contract/profile-row.ts';
 import type { SettingKey } from '../../contract/profile-settings.ts';
 import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { Store, textLength } from './bounded.ts';
 import { LifeCycle } from './life-cycle.ts';
 import { SmallMap } from './small-map.ts';
@@ -45,8 +45,8 @@ export class Profile {
   /** The oldest record format that it wrote. */
   magic: number | null = null;
   /** The first and the latest Fetch that returned records. */
-  firstDelivery: Origin | null = null;
-  latestDelivery: Origin | null = null;
+  firstDelivery: RequestInfo | null = null;
+  latestDelivery: RequestInfo | null = null;
   hasLoggedIn = false;
   /** It sent a Metadata request that wasn't only for the brokers. */
   hasAskedForTopics = false;
@@ -55,9 +55,9 @@ export class Profile {
   /** A limit was reached and details were dropped, so nothing can be concluded from what the profile lacks. */
   isPartial = false;
 
-  constructor(origin: Origin) {
-    this.client = origin.client;
-    this.lifeCycle = new LifeCycle(origin);
+  constructor(request: RequestInfo) {
+    this.client = request.client;
+    this.lifeCycle = new LifeCycle(request);
   }
 }
 
@@ -97,15 +97,15 @@ export class Profiles extends Store {
   }
 
   /** Records the first exchange of a client on a connection. Returns null if the limit on profiles has been reached. */
-  connected(origin: Origin, connection: KafkaConnection): ProfiledConnection | null {
-    const profile = this.#profiles.get(origin.client) ?? this.#add(origin);
+  connected(request: RequestInfo, connection: KafkaConnection): ProfiledConnection | null {
+    const profile = this.#profiles.get(request.client) ?? this.#add(request);
     if (profile === null) return null;
     profile.lifeCycle.connected(connection);
     return new ProfiledConnection(profile);
   }
 
   /** A request got a response without an error. */
-  served(connection: ProfiledConnection, { server, apiKey }: Origin, apiVersion: number): void {
+  served(connection: ProfiledConnection, { server, apiKey }: RequestInfo, apiVersion: number): void {
     if (connection.served === null) {
       const { profile } = connection;
       profile.served ??= new Map();
@@ -145,15 +145,15 @@ export class Profiles extends Store {
     if (isRefused) commits.refused++;
   }
 
-  #add(origin: Origin): Profile | null {
-    const { client } = origin;
+  #add(request: RequestInfo): Profile | null {
+    const { client } = request;
     const isRefused = this.#refused.has(client);
     if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#entries.isUsedUp) {
       if (!isRefused) this.limits.drop('profiles of further clients');
       this.#refused.add(client);
       return null;
     }
-    const profile = new Profile(origin);
+    const profile = new Profile(request);
     this.#reserve(profile, textLength(client.id));
     this.#profiles.set(client, profile);
     return profile;

@@ -9,14 +9,14 @@ import {
   MAX_SUMMARY_ROWS,
   MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Call } from '../../pipeline/kafka/exchange.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { TimeHistogram } from './percentiles.ts';
 import { SmallMap } from './small-map.ts';
@@ -129,7 +129,7 @@ export class ConfigClient extends RequestCounts {
 }
 
 interface RequestOfVersion {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly apiVersion: number;
 }
 
@@ -148,7 +148,7 @@ export class Requests extends PerClusterStore {
   readonly unsupported = this.list<RequestOfVersion & Pick<UnsupportedRow, 'outcome'>>(
     'requests in unsupported versions',
     MAX_SUMMARY_ROWS,
-    ({ origin }) => originText(origin),
+    ({ request }) => senderTextLength(request),
   );
   /** By {@link versionKey}. */
   readonly belowKafka4 = this.map<string, RequestOfVersion & { requests: number; answered: number }>(
@@ -202,6 +202,6 @@ export class Requests extends PerClusterStore {
   }
 }
 
-export function versionKey({ client, apiKey }: Origin, apiVersion: number): string {
+export function versionKey({ client, apiKey }: RequestInfo, apiVersion: number): string {
   return JSON.stringify([apiKey, apiVersion, client.id]);
 }

@@ -1,5 +1,5 @@
-import type { Client } from '../../origin/origin.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import type { Client } from '../../request/request-info.ts';
 import { secondsOf } from './series.ts';
 import type { Batches, Produced } from './traffic-events.ts';
 
@@ -31,16 +31,16 @@ export class Retries<Attempt> {
 
   /** Whether this batch of an idempotent producer was already counted as accepted. If not, and it `isAccepted` now, it is recorded. */
   isDuplicate(topic: number, event: Produced, isAccepted: boolean): boolean {
-    const { origin, partition, batches, baseOffset } = event;
+    const { request, partition, batches, baseOffset } = event;
     const { producerId, producerEpoch: epoch, baseSequence: sequence, records } = batches;
     if (producerId < 0 || sequence < 0) return false;
     const key = `${topic} ${partition} ${producerId}`;
     const latest = this.#runs.get(key);
-    const sent = secondsOf(origin.first);
+    const sent = secondsOf(request.first);
     let run: Run | undefined;
     for (let each = latest, depth = 1; each !== undefined; each = each.previous, depth++) {
       if (depth === KEPT_RUNS) each.previous = undefined;
-      if (each.client !== origin.client || each.epoch !== epoch) continue;
+      if (each.client !== request.client || each.epoch !== epoch) continue;
       if (each.nextSequence === sequence) run ??= each;
       if (sequence < each.firstSequence || sequence >= each.nextSequence) continue;
       // A failed attempt may be reported long after its retry: when its connection ends, or when a frozen broker resumes.
@@ -53,7 +53,7 @@ export class Retries<Attempt> {
     if (!isAccepted) return false;
     const isContinued = run !== undefined;
     run ??= {
-      client: origin.client,
+      client: request.client,
       epoch,
       firstSequence: sequence,
       nextSequence: 0,

@@ -1,7 +1,7 @@
 import type { Instant } from '../../contract/time.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
-import { isLaterThan } from '../../origin/instants.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
+import { isLaterThan } from '../../request/instants.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of several 100,000 instances.
 

@@ -1,5 +1,5 @@
 import { MAX_BROKER_ADDRESSES, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
-import { Server } from '../../origin/server.ts';
+import { Server } from '../../request/server.ts';
 import { BoundedMap, Limits, Store } from './bounded.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { controllerApis, PRODUCE } from '../../protocol/schema/api-keys.ts';
-import { originText } from './clients.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
+import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /**
@@ -57,14 +57,14 @@ interface Announcement {
 /** A period in which a follower fetched from no leader in the capture. `to` is null if it lasts to the end of the capture. */
 interface FollowerSilence {
   readonly nodeId: number;
-  lastFetch: Origin;
+  lastFetch: RequestInfo;
   readonly to: PacketPosition | null;
 }
 
 /** A log directory for which DescribeLogDirs returned KAFKA_STORAGE_ERROR. */
 export interface OfflineLogDir {
   /** The first exchange with the error. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly path: string;
   /** The responses with the error, and the latest of them. */
   count: number;
@@ -91,7 +91,7 @@ export class Servers extends PerClusterStore {
   readonly offlineLogDirs = this.map<string, OfflineLogDir>(
     'log directories',
     MAX_BROKER_ADDRESSES,
-    ({ origin, path }) => originText(origin) + path.length,
+    ({ request, path }) => senderTextLength(request) + path.length,
   );
   readonly #silences = this.list<Silence>('pauses of servers', MAX_SUMMARY_ROWS);
   /** By node id, the silence since each follower's latest Fetch. */
@@ -118,33 +118,33 @@ export class Servers extends PerClusterStore {
     return state;
   }
 
-  redirected({ server, last }: Origin): void {
+  redirected({ server, last }: RequestInfo): void {
     const state = this.ensure(server);
     if (elapsed(state.lastRedirect, last) < SILENCE_MILLIS) return;
     state.lastRedirect = last;
     this.redirects.push({ server, at: last });
   }
 
-  acceptedHeartbeat({ server, last }: Origin): void {
+  acceptedHeartbeat({ server, last }: RequestInfo): void {
     const state = this.ensure(server);
     if (state.lastHeartbeat === null || elapsed(state.lastHeartbeat, last) >= SILENCE_MILLIS) this.activations.push({ server, at: last });
     state.lastHeartbeat = last;
   }
 
-  logDirDescribed(origin: Origin, path: string, isOffline: boolean): void {
-    const [key, { last }] = [`${origin.server} ${path}`, origin];
+  logDirDescribed(request: RequestInfo, path: string, isOffline: boolean): void {
+    const [key, { last }] = [`${request.server} ${path}`, request];
     const dir = isOffline
-      ? this.offlineLogDirs.ensure(key, () => ({ origin, path, count: 0, last, back: null }))
+      ? this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last, back: null }))
       : this.offlineLogDirs.get(key);
     if (dir === undefined) return;
     if (isOffline) [dir.count, dir.last, dir.back] = [dir.count + 1, last, null];
     else dir.back ??= last;
   }
 
-  followerFetched(nodeId: number, origin: Origin): void {
-    const silence = this.#sinceLastFetch.ensure(origin.server, nodeId, () => ({ nodeId, lastFetch: origin, to: null }));
-    if (elapsed(silence.lastFetch.last, origin.first) >= SILENCE_MILLIS) this.#followerSilences.push({ ...silence, to: origin.first });
-    if (elapsed(silence.lastFetch.last, origin.last) > 0) silence.lastFetch = origin;
+  followerFetched(nodeId: number, request: RequestInfo): void {
+    const silence = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
+    if (elapsed(silence.lastFetch.last, request.first) >= SILENCE_MILLIS) this.#followerSilences.push({ ...silence, to: request.first });
+    if (elapsed(silence.lastFetch.last, request.last) > 0) silence.lastFetch = request;
   }
 
   /**

@@ -1,6 +1,6 @@
 import { MAX_SHARE_ENTRIES, MAX_SHARE_RANGES } from '../../limits.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import { type AcknowledgedRange, type AcquiredRange, type OffsetRange, type ShareTransfer, sizeOf } from '../../protocol/decode/shares.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { secondsOf } from './series.ts';
 import { type ShareEvent, shareKey } from './shares.ts';
@@ -15,7 +15,7 @@ export const MIN_DELIVERY_LIMIT = 2;
 /** A member's share session with one broker (KIP-932). */
 export interface ShareSession {
   readonly memberId: string | null;
-  latest: Origin;
+  latest: RequestInfo;
   /**
    * When the session ended, which releases its records, or when the capture began to miss its requests. In seconds since 1970; infinite
    * until then.
@@ -27,7 +27,7 @@ export interface ShareSession {
 
 /** Records that were acquired together, and that have since been neither accepted, rejected nor delivered again. */
 export interface Acquisition extends AcquiredRange {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly session: ShareSession;
   /** NaN if the response doesn't say, as in version 0. */
   readonly lockMillis: number;
@@ -35,9 +35,9 @@ export interface Acquisition extends AcquiredRange {
   readonly lockedUntil: number;
   readonly state: 'acquired' | 'released' | 'expired';
   /** The exchange in which the broker refused to renew the lock, although it had not expired. */
-  readonly refusedRenewal: Origin | null;
+  readonly refusedRenewal: RequestInfo | null;
   /** The exchange that showed the state. */
-  readonly latest: Origin;
+  readonly latest: RequestInfo;
   /** The leader told the share coordinator that the records won't be delivered again. */
   readonly isArchived: boolean;
 }
@@ -47,7 +47,7 @@ export interface ExpiredLocks {
   /** The first records whose lock expired. */
   readonly first: Acquisition;
   /** The latest exchange that showed an expiry. */
-  latest: Origin;
+  latest: RequestInfo;
   /** A record counts each time that its lock expires. */
   records: number;
   /** Some of them had been delivered before, so they may count more than once. */
@@ -65,17 +65,17 @@ export interface SharePartition extends ShareEvent {
   /** The share coordinator had no start offset, so `share.auto.offset.reset` decided where the group began. */
   isNew: boolean;
   /** The first ShareFetch that the broker served, and its session. */
-  firstFetch: { readonly origin: Origin; readonly session: ShareSession } | null;
+  firstFetch: { readonly request: RequestInfo; readonly session: ShareSession } | null;
   /** The session that last fetched the partition or acknowledged records of it. */
   latestSession: ShareSession | null;
   /** The lowest offset that was acquired, and the exchange that first acquired it. */
-  lowest: { readonly offset: number; readonly origin: Origin } | null;
+  lowest: { readonly offset: number; readonly request: RequestInfo } | null;
 }
 
 /** Follows the records of share groups from delivery to acknowledgement, as the broker does in `SharePartition.java`. */
 export class SharePartitions extends PerClusterStore {
   /** The join that created each group. */
-  readonly creations = this.perCluster<string, Origin>('new share groups', MAX_SHARE_ENTRIES);
+  readonly creations = this.perCluster<string, RequestInfo>('new share groups', MAX_SHARE_ENTRIES);
   readonly #partitions = this.perCluster<string, SharePartition>('partitions of share groups', MAX_SHARE_ENTRIES);
   /** For partitions, acquisitions and expired locks. When it is used up, new partitions are left out, so none is evicted. */
   readonly #budget = this.budget(IN_FLIGHT, MAX_SHARE_ENTRIES);
@@ -90,30 +90,30 @@ export class SharePartitions extends PerClusterStore {
   }
 
   transferred(event: ShareEvent, transfer: ShareTransfer, session: ShareSession, lockMillis: number): void {
-    const { origin } = event;
+    const { request } = event;
     const partition = this.#ensure(event);
     if (partition === null) return;
     partition.latestSession = session;
     for (const range of transfer.acknowledged) {
       this.#update(partition, range, (held) =>
         held.session.memberId === session.memberId && held.state === 'acquired'
-          ? this.#acknowledged(partition, held, range, transfer, origin)
+          ? this.#acknowledged(partition, held, range, transfer, request)
           : held,
       );
     }
-    if (transfer.acquired !== null) partition.firstFetch ??= { origin, session };
-    const lockedUntil = Math.max(secondsOf(origin.first), secondsOf(origin.last) - RESPONSE_SECONDS) + lockMillis / 1000;
+    if (transfer.acquired !== null) partition.firstFetch ??= { request, session };
+    const lockedUntil = Math.max(secondsOf(request.first), secondsOf(request.last) - RESPONSE_SECONDS) + lockMillis / 1000;
     for (const range of transfer.acquired ?? []) {
-      if (partition.lowest === null || range.first < partition.lowest.offset) partition.lowest = { offset: range.first, origin };
+      if (partition.lowest === null || range.first < partition.lowest.offset) partition.lowest = { offset: range.first, request };
       this.#acquired(partition, {
         ...range,
-        origin,
+        request,
         session,
         lockMillis,
         lockedUntil,
         state: 'acquired',
         refusedRenewal: null,
-        latest: origin,
+        latest: request,
         isArchived: false,
       });
     }
@@ -121,7 +121,7 @@ export class SharePartitions extends PerClusterStore {
 
   /** Marks records as archived. The leader does that before it responds to the acknowledgement, so a rejection may be read later. */
   archived(event: ShareEvent, range: AcquiredRange): void {
-    const partition = this.#partitions.get(event.origin.server, shareKey(event));
+    const partition = this.#partitions.get(event.request.server, shareKey(event));
     if (partition === undefined) return;
     this.#update(partition, range, (held) => (held.deliveryCount === range.deliveryCount ? { ...held, isArchived: true } : held));
   }
@@ -132,45 +132,45 @@ export class SharePartitions extends PerClusterStore {
     held: Acquisition,
     { type }: AcknowledgedRange,
     { acknowledgeError: error, acknowledged }: ShareTransfer,
-    origin: Origin,
+    request: RequestInfo,
   ): Acquisition | null {
-    if (error === INVALID_RECORD_STATE && hasExpired(held, origin)) {
-      this.#countExpired(partition, held, origin, 'refused');
-      return { ...held, state: 'expired', latest: origin };
+    if (error === INVALID_RECORD_STATE && hasExpired(held, request)) {
+      this.#countExpired(partition, held, request, 'refused');
+      return { ...held, state: 'expired', latest: request };
     }
     // With `share.renew.acknowledge.enable=false`, a renewal fails all acknowledgements of the partition, and the locks keep running.
-    if (error === INVALID_RECORD_STATE && acknowledged.some((each) => each.type === 'renewed')) return { ...held, refusedRenewal: origin };
+    if (error === INVALID_RECORD_STATE && acknowledged.some((each) => each.type === 'renewed')) return { ...held, refusedRenewal: request };
     if (error !== 0) return null;
-    if (type === 'renewed') return { ...held, lockedUntil: secondsOf(origin.first) + held.lockMillis / 1000 };
-    return type === 'released' && held.deliveryCount >= MIN_DELIVERY_LIMIT ? { ...held, state: 'released', latest: origin } : null;
+    if (type === 'renewed') return { ...held, lockedUntil: secondsOf(request.first) + held.lockMillis / 1000 };
+    return type === 'released' && held.deliveryCount >= MIN_DELIVERY_LIMIT ? { ...held, state: 'released', latest: request } : null;
   }
 
   #acquired(partition: SharePartition, acquisition: Acquisition): void {
-    const { origin, deliveryCount } = acquisition;
+    const { request, deliveryCount } = acquisition;
     const index = this.#update(partition, acquisition, (held) => {
       // A new leader delivers the records that were in flight again, but with the same delivery count.
       const isExpiry =
-        held.state === 'expired' || (held.state === 'acquired' && deliveryCount > held.deliveryCount && hasExpired(held, origin));
-      if (isExpiry) this.#countExpired(partition, held, origin, 'deliveredAgain');
+        held.state === 'expired' || (held.state === 'acquired' && deliveryCount > held.deliveryCount && hasExpired(held, request));
+      if (isExpiry) this.#countExpired(partition, held, request, 'deliveredAgain');
       return null;
     });
     if (this.#reserve(partition.acquisitions.length)) partition.acquisitions.splice(index, 0, acquisition);
   }
 
-  #countExpired(partition: SharePartition, held: Acquisition, origin: Origin, effect: 'deliveredAgain' | 'refused'): void {
-    const { client } = held.origin;
+  #countExpired(partition: SharePartition, held: Acquisition, request: RequestInfo, effect: 'deliveredAgain' | 'refused'): void {
+    const { client } = held.request;
     partition.expiredLocks ??= new Map();
     if (!partition.expiredLocks.has(client) && !this.#budget.take()) return;
     const locks = partition.expiredLocks.get(client) ?? {
       first: held,
-      latest: origin,
+      latest: request,
       records: 0,
       hasRepeats: false,
       deliveredAgain: 0,
       refused: 0,
     };
     partition.expiredLocks.set(client, locks);
-    locks.latest = origin;
+    locks.latest = request;
     locks[effect] += sizeOf(held);
     locks.hasRepeats ||= held.deliveryCount > 1;
     if (held.state === 'acquired') locks.records += sizeOf(held);
@@ -203,7 +203,7 @@ export class SharePartitions extends PerClusterStore {
   }
 
   #ensure(event: ShareEvent): SharePartition | null {
-    const [{ server }, key] = [event.origin, shareKey(event)];
+    const [{ server }, key] = [event.request, shareKey(event)];
     if (this.#partitions.get(server, key) === undefined && !this.#budget.take()) return null;
     return this.#partitions.ensure(server, key, () => ({
       ...event,
@@ -218,7 +218,7 @@ export class SharePartitions extends PerClusterStore {
 }
 
 /** Whether the lock of unacknowledged records had expired by the end of an exchange, in a session that was still open. */
-export function hasExpired({ lockedUntil, session }: Acquisition, { last }: Origin): boolean {
+export function hasExpired({ lockedUntil, session }: Acquisition, { last }: RequestInfo): boolean {
   return Math.min(secondsOf(last), session.knownUntil) >= lockedUntil;
 }
 

@@ -1,6 +1,6 @@
 import { MAX_SHARE_ENTRIES } from '../../limits.ts';
-import type { Origin } from '../../origin/origin.ts';
 import { type ShareTransfer, sizeOf } from '../../protocol/decode/shares.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
@@ -25,11 +25,11 @@ export interface DeliveryCounts {
   highestDeliveryCount: number;
 }
 
-/** What one client acquired and acknowledged in one partition of a share group. `origin` is its first exchange about that partition. */
+/** What one client acquired and acknowledged in one partition of a share group. `request` is its first exchange about that partition. */
 export interface ShareDelivery extends ShareEvent, DeliveryCounts {
-  latest: Origin;
+  latest: RequestInfo;
   /** The first exchange in which it acquired records. */
-  firstAcquired: Origin | null;
+  firstAcquired: RequestInfo | null;
   /** The lowest and the highest acquired offset; null if nothing was acquired. Other members may have got offsets between them. */
   firstOffset: number | null;
   lastOffset: number | null;
@@ -37,7 +37,7 @@ export interface ShareDelivery extends ShareEvent, DeliveryCounts {
 
 /** A partition's entry in a DescribeShareGroupOffsets response. */
 export interface ShareReport {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The group is done with all records below this offset. The broker stores it lazily, so it may be a little behind. */
   readonly startOffset: number;
   /** The records that are neither accepted nor discarded yet (KIP-1226). Null before version 1, or if the broker doesn't know it. */
@@ -56,9 +56,9 @@ export class Shares extends PerClusterStore {
   readonly offsets = this.perCluster<string, ShareOffset>('offsets of share groups', MAX_SHARE_ENTRIES);
 
   transferred(event: ShareEvent, { acknowledged, acknowledgeError, acquired }: ShareTransfer): void {
-    const { origin } = event;
-    const delivery = this.deliveries.ensure(origin.server, `${origin.client.serial} ${shareKey(event)}`, () => newDelivery(event));
-    delivery.latest = origin;
+    const { request } = event;
+    const delivery = this.deliveries.ensure(request.server, `${request.client.serial} ${shareKey(event)}`, () => newDelivery(event));
+    delivery.latest = request;
     for (const range of acknowledgeError === null ? [] : acknowledged) {
       if (range.type === 'gap') delivery.acquired = Math.max(0, delivery.acquired - sizeOf(range));
       else delivery[acknowledgeError === 0 ? range.type : 'refused'] += sizeOf(range);
@@ -67,15 +67,15 @@ export class Shares extends PerClusterStore {
       delivery.acquired += sizeOf(range);
       if (range.deliveryCount > 1) delivery.deliveredAgain += sizeOf(range);
       delivery.highestDeliveryCount = Math.max(delivery.highestDeliveryCount, range.deliveryCount);
-      delivery.firstAcquired ??= origin;
+      delivery.firstAcquired ??= request;
       delivery.firstOffset = Math.min(delivery.firstOffset ?? range.first, range.first);
       delivery.lastOffset = Math.max(delivery.lastOffset ?? 0, range.next - 1);
     }
   }
 
   reported(event: ShareEvent, startOffset: number, lag: number | null): void {
-    const report = { origin: event.origin, startOffset, lag };
-    this.offsets.ensure(event.origin.server, shareKey(event), () => ({ ...event, first: report, latest: report })).latest = report;
+    const report = { request: event.request, startOffset, lag };
+    this.offsets.ensure(event.request.server, shareKey(event), () => ({ ...event, first: report, latest: report })).latest = report;
   }
 }
 
@@ -83,13 +83,13 @@ export function shareKey({ group, topic, partition }: ShareEvent): string {
   return `${partition} ${topic} ${group}`;
 }
 
-function newDelivery({ origin, group, topic, partition }: ShareEvent): ShareDelivery {
+function newDelivery({ request, group, topic, partition }: ShareEvent): ShareDelivery {
   return {
-    origin,
+    request,
     group,
     topic,
     partition,
-    latest: origin,
+    latest: request,
     firstAcquired: null,
     firstOffset: null,
     lastOffset: null,

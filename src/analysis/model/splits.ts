@@ -1,5 +1,5 @@
-import { isAfter } from '../../origin/instants.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import { isAfter } from '../../request/instants.ts';
 import type { Produced } from './traffic-events.ts';
 
 export const MESSAGE_TOO_LARGE = 10;
@@ -25,7 +25,7 @@ export class Splits {
     const { records } = event.batches;
     const maySplit = event.errorCode === MESSAGE_TOO_LARGE && records > 1;
     if (this.#open.isEmpty && !maySplit) return false;
-    const key = `${event.origin.endpoint} ${event.partition} ${event.topic}`;
+    const key = `${event.request.endpoint} ${event.partition} ${event.topic}`;
     const open = this.#open.get(key) ?? [];
     const split = open.find((each) => belongsTo(event, each));
     if (split === undefined) {
@@ -40,9 +40,9 @@ export class Splits {
 }
 
 /** Parts keep the sequence numbers and the timestamps of their records (`ProducerBatch.split`). */
-function belongsTo({ origin, batches: part }: Produced, { refused, left, hasBegun }: Split): boolean {
+function belongsTo({ request, batches: part }: Produced, { refused, left, hasBegun }: Split): boolean {
   const whole = refused.batches;
-  if (part.records > left || part.maxTimestamp > whole.maxTimestamp || isAfter(refused.origin.last, origin.first)) return false;
+  if (part.records > left || part.maxTimestamp > whole.maxTimestamp || isAfter(refused.request.last, request.first)) return false;
   if (!hasBegun && part.baseTimestamp !== whole.baseTimestamp) return false;
   // Without sequence numbers, a batch whose records all have the same millisecond can't be distinguished from the batches after it.
   if (whole.producerId < 0) return whole.baseTimestamp < whole.maxTimestamp;

@@ -1,6 +1,6 @@
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 
 /** Where the time of a client's Produce or Fetch requests went: sums of milliseconds over all its connections. The sums don't overlap. */
 export class RequestTimeBreakdown {
@@ -27,7 +27,7 @@ export class RequestTimeBreakdown {
   connections = 0;
 }
 
-/** The times of one exchange, besides those of its origin. */
+/** The times of one exchange, besides those of its `RequestInfo`. */
 export interface ExchangeTimes {
   /** The request's last packet. */
   readonly sent: PacketPosition;
@@ -51,7 +51,7 @@ export class ConnectionTimer {
   #isCounted = false;
 
   /** Returns how long the broker held the request, not counting its wait behind the previous one. */
-  add(breakdown: RequestTimeBreakdown, { first, last }: Origin, times: ExchangeTimes): number {
+  add(breakdown: RequestTimeBreakdown, { first, last }: RequestInfo, times: ExchangeTimes): number {
     const previous = this.#previous;
     const sincePrevious = elapsed(previous, first);
     const pause = previous === null ? 0 : Math.max(0, sincePrevious);

@@ -1,12 +1,12 @@
-import { leastElapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import { PROPAGATION_MILLIS } from '../../origin/timings.ts';
+import { leastElapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { mayBeSame } from './brokers.ts';
 
 /** An exchange that listed a topic. It has no client, whose id would stay in memory for as long as the topic does. */
-export type Sighting = Pick<Origin, 'apiKey' | 'server' | 'first' | 'last'>;
+export type Sighting = Pick<RequestInfo, 'apiKey' | 'server' | 'first' | 'last'>;
 
-export function sightingOf({ apiKey, server, first, last }: Origin): Sighting {
+export function sightingOf({ apiKey, server, first, last }: RequestInfo): Sighting {
   return { apiKey, server, first, last };
 }
 

@@ -1,9 +1,9 @@
 import { interned } from '../../base/collections.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../limits.ts';
-import { isAfter, isLaterThan, leastElapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { isAfter, isLaterThan, leastElapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { BatchNames } from './batch-names.ts';
 import { textLength } from './bounded.ts';
 import { type LeaderSign, LeaderSigns, type PartitionKey, type Service, STALE_MILLIS } from './leader-signs.ts';
@@ -136,7 +136,7 @@ export class Topics extends PerClusterStore {
 
   /** Records a response that lists all partitions of a topic. */
   notePartitionCount(name: string, listed: ListedCount): void {
-    const known = this.#ensure(name, listed.origin.server);
+    const known = this.#ensure(name, listed.request.server);
     const from = known.highestCount;
     const verdict = from === null ? 'current' : compareCounts(from, listed);
     if (verdict !== 'stale') known.partitionCount = listed.count;
@@ -206,14 +206,14 @@ export class Topics extends PerClusterStore {
   }
 
   /** Records that a server handled a request as a partition's leader. `serial` is from {@link serialOf}. */
-  noteServed(serial: number, partition: number, origin: Origin, kind: Service['kind']): void {
-    this.#signs.served(stateKey(serial, partition), origin, kind, this.#states);
+  noteServed(serial: number, partition: number, request: RequestInfo, kind: Service['kind']): void {
+    this.#signs.served(stateKey(serial, partition), request, kind, this.#states);
   }
 
   /** Records that a response named a partition's leader without its ISR. */
-  noteLeader(topic: string, partition: number, origin: Origin, leader: number, leaderEpoch: number): void {
-    if (this.#isReplaced(topic, origin.server)) return;
-    this.#signs.named(stateKey(this.serialOf(this.name(topic), origin.server), partition), origin, leader, leaderEpoch);
+  noteLeader(topic: string, partition: number, request: RequestInfo, leader: number, leaderEpoch: number): void {
+    if (this.#isReplaced(topic, request.server)) return;
+    this.#signs.named(stateKey(this.serialOf(this.name(topic), request.server), partition), request, leader, leaderEpoch);
   }
 
   /** The signs of a partition's leader, under its topic's name and latest id. Those that may be of a deleted topic are left out. */

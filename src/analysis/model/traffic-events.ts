@@ -1,5 +1,5 @@
-import type { Origin } from '../../origin/origin.ts';
 import type { Batches } from '../../protocol/decode/records/batch-headers.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 
 export type { Batches };
 
@@ -7,7 +7,7 @@ export type Role = 'producer' | 'consumer' | 'follower';
 
 /** What one exchange says about one partition. */
 export interface PartitionEvent {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** A name or an id, as the message has it. */
   readonly topic: string;
   readonly partition: number;

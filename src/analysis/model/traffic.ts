@@ -1,14 +1,14 @@
 import type { TimestampType } from '../../contract/traffic-rows.ts';
 import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
-import { isAfter, leastElapsed, maxClockOffsetMillis } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
 import { type Outcome, outcomeOf } from '../../protocol/schema/produce-outcome.ts';
+import { isAfter, leastElapsed, maxClockOffsetMillis } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { type Budget, type Limits, type PrioritizedEntry, Store } from './bounded.ts';
-import { originText } from './clients.ts';
+import { senderTextLength } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import type { LogHistory } from './leadership.ts';
 import { Retries } from './retries.ts';
@@ -26,7 +26,7 @@ const ENTRY_TEXT = 256;
 /** What one client wrote to one topic of one cluster, or read from it. */
 export interface Flow {
   readonly role: Role;
-  /** A copy of `origin.client.serial`, which speeds up finding the flow of each request. */
+  /** A copy of `request.client.serial`, which speeds up finding the flow of each request. */
   readonly clientSerial: number;
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
@@ -34,7 +34,7 @@ export interface Flow {
   topic: unknown;
   group: unknown;
   /** The latest request. */
-  origin: Origin;
+  request: RequestInfo;
   first: PacketPosition;
   principal: string | null;
   /** Only a ShareFetch names its group. */
@@ -82,7 +82,7 @@ export interface PartitionLog {
   partition: unknown;
   readonly server: Server;
   /** The latest Produce that wasn't refused. */
-  producer: Origin | null;
+  producer: RequestInfo | null;
   recordsProduced: number | null;
   recordsRefused: number | null;
   recordsUnconfirmed: number | null;
@@ -155,11 +155,11 @@ export class Traffic extends Store {
   }
 
   /** The entry of an event's partition for the server of that event. */
-  logOf({ origin, topic, partition }: PartitionEvent): PartitionLog | undefined {
+  logOf({ request, topic, partition }: PartitionEvent): PartitionLog | undefined {
     const logs = candidates(this.#find(topic)?.logs, partition);
     for (let i = 0; i < logs.length; i++) {
       const log = logs[i] as PartitionLog;
-      if (log.index === partition && log.server === origin.server) return log;
+      if (log.index === partition && log.server === request.server) return log;
     }
     return undefined;
   }
@@ -172,20 +172,20 @@ export class Traffic extends Store {
    * Records that a request or its response names a topic. Returns the flow for the events of its partitions; null if the limit has been
    * reached.
    */
-  requested(origin: Origin, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
-    let flow = flowOf(this.#find(topic), origin, role, this.#states);
-    if (flow?.origin === origin) return flow;
+  requested(request: RequestInfo, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
+    let flow = flowOf(this.#find(topic), request, role, this.#states);
+    if (flow?.request === request) return flow;
     if (flow === undefined) {
-      if (!this.#reserve(this.#flows, topic.length + originText(origin), { origin, topic })) return null;
+      if (!this.#reserve(this.#flows, topic.length + senderTextLength(request), { request, topic })) return null;
       const known = this.#topic(topic);
-      flow = newFlow(origin, role, known.topic, this.resolution);
+      flow = newFlow(request, role, known.topic, this.resolution);
       known.isId = isId && known.topic === topic;
       known.flows = withItem(known.flows, flow, ({ clientSerial }) => clientSerial);
     }
     // A request without a response is reported late.
-    if (origin.responseState === 'answered' || isAfter(origin.last, flow.origin.last)) flow.origin = origin;
-    if (isAfter(flow.first, origin.first)) flow.first = origin.first;
-    flow.principal = origin.principal ?? flow.principal;
+    if (request.responseState === 'answered' || isAfter(request.last, flow.request.last)) flow.request = request;
+    if (isAfter(flow.first, request.first)) flow.first = request.first;
+    flow.principal = request.principal ?? flow.principal;
     flow.requests++;
     flow.hasResponse ||= latencyNanos >= 0;
     if (role === 'producer' || this.timesFetches) flow.latency.add(latencyNanos);
@@ -194,19 +194,19 @@ export class Traffic extends Store {
 
   /** A batch that is sent again counts once, with the outcome of its last attempt. Returns whether it is a part of a split batch. */
   produced(flow: Flow, log: PartitionLog | null, event: Produced, appendTime: number | null): boolean {
-    const { origin, acks, batches, errorCode } = event;
+    const { request, acks, batches, errorCode } = event;
     flow.acks = acks;
     flow.codecs |= batches.codecs;
     if (errorCode) this.failed(flow, errorCode);
     if (batches.problem !== null) flow.uncounted++;
     if (log === null || batches.count === 0) return false;
-    const serial = this.#states.serialOf(flow.nameOrId, origin.server);
+    const serial = this.#states.serialOf(flow.nameOrId, request.server);
     const outcome = outcomeOf(errorCode);
     if (outcome === 'refused') flow.recordsInRefusedAttempts += batches.records;
     if (errorCode === 0) {
-      noteLogStart(log, origin, event.logStartOffset);
+      noteLogStart(log, request, event.logStartOffset);
       if (batches.count === 1 && batches.bytes > (flow.largestAccepted?.bytes ?? 0))
-        flow.largestAccepted = { bytes: batches.bytes, at: origin.first };
+        flow.largestAccepted = { bytes: batches.bytes, at: request.first };
       // The response to an idempotent retry has the batch's own timestamp, whatever the type (`UnifiedLog.append`).
       const mayBeRetry = batches.producerId >= 0 && (appendTime === batches.maxTimestamp || batches.maxTimestamp < 0);
       if (appendTime === -1) log.timestampType = 'CreateTime';
@@ -219,13 +219,13 @@ export class Traffic extends Store {
     const earlier = this.#retries.replaced(serial, event);
     // A rejected retry doesn't show whether an earlier attempt without a response was written.
     const isStillOpen = earlier?.outcome === 'unconfirmed' && outcome === 'refused';
-    const attempt = isStillOpen ? earlier : { flow, log, outcome, batches, time: secondsOf(origin.first) };
+    const attempt = isStillOpen ? earlier : { flow, log, outcome, batches, time: secondsOf(request.first) };
     if (earlier !== undefined) count(earlier, -1);
     const isPart = earlier === undefined && this.#splits.isPart(event);
     if (isPart) count({ ...attempt, outcome: 'refused' }, -1);
     count(attempt, 1);
     if (mayBeReplaced(event, outcome)) this.#retries.failed(serial, event, attempt);
-    if (outcome === 'accepted' || acks === 0) log.producer = origin;
+    if (outcome === 'accepted' || acks === 0) log.producer = request;
     if (errorCode === 0) this.#appended(log, event);
     return isPart;
   }
@@ -243,7 +243,7 @@ export class Traffic extends Store {
     }
     flow.codecs |= batches.codecs;
     if (batches.problem !== null) flow.uncounted++;
-    if (batches.bytes > 0) addVolume(flow, secondsOf(event.origin.last), batches, 1);
+    if (batches.bytes > 0) addVolume(flow, secondsOf(event.request.last), batches, 1);
     const log = this.watermarks(event);
     if (log === null) return null;
     // Fetched records may be older than a change of the topic's type, so a Produce response outranks them.
@@ -270,7 +270,7 @@ export class Traffic extends Store {
   }
 
   failed(flow: Flow, errorCode: number): void {
-    if (!flow.errors?.has(errorCode) && !this.#reserve(this.#flows, 0, { origin: flow.origin, topic: flow.nameOrId })) return;
+    if (!flow.errors?.has(errorCode) && !this.#reserve(this.#flows, 0, { request: flow.request, topic: flow.nameOrId })) return;
     flow.errors ??= new Map();
     flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
   }
@@ -278,22 +278,22 @@ export class Traffic extends Store {
   watermarks(event: Watermarks): PartitionLog | null {
     const log = this.ensureLog(event);
     if (log === null) return null;
-    observe(log.highWatermark, event.origin, event.highWatermark);
+    observe(log.highWatermark, event.request, event.highWatermark);
     const isCurrent = event.highWatermark === log.highWatermark.value;
     if (event.lastStableOffset >= (isCurrent ? 0 : (log.lastStableOffset ?? 0))) log.lastStableOffset = event.lastStableOffset;
-    noteLogStart(log, event.origin, event.logStartOffset);
+    noteLogStart(log, event.request, event.logStartOffset);
     return log;
   }
 
   /**
    * Once all in-sync replicas have acknowledged a batch, the high watermark is beyond it. So the lag is known even if no consumer fetches.
    */
-  #appended({ highWatermark }: PartitionLog, { origin, topic, partition, acks, baseOffset, batches }: Produced): void {
+  #appended({ highWatermark }: PartitionLog, { request, topic, partition, acks, baseOffset, batches }: Produced): void {
     const end = baseOffset + batches.records;
     if (baseOffset < 0 || end <= (highWatermark.value ?? 0)) return;
-    if (acks !== ACKS_ALL && this.#states.partition(topic, partition, origin.server)?.isr.length !== 1) return;
-    if (highWatermark.value === null) highWatermark.set(origin.first, baseOffset);
-    highWatermark.set(origin.last, end);
+    if (acks !== ACKS_ALL && this.#states.partition(topic, partition, request.server)?.isr.length !== 1) return;
+    if (highWatermark.value === null) highWatermark.set(request.first, baseOffset);
+    highWatermark.set(request.last, end);
   }
 
   /** Like {@link logOf}, but adds the entry if there is none. Null if the limit has been reached. */
@@ -301,11 +301,11 @@ export class Traffic extends Store {
     return this.logOf(event) ?? this.#addLog(event);
   }
 
-  #addLog({ origin, topic, partition }: PartitionEvent): PartitionLog | null {
+  #addLog({ request, topic, partition }: PartitionEvent): PartitionLog | null {
     const logs = candidates(this.#find(topic)?.logs, partition);
-    if (!this.#reserve(this.#partitions, topic.length + logs.length, { origin, topic })) return null;
+    if (!this.#reserve(this.#partitions, topic.length + logs.length, { request, topic })) return null;
     const known = this.#topic(topic);
-    const log = newLog(known.topic, partition, origin.server, this.resolution);
+    const log = newLog(known.topic, partition, request.server, this.resolution);
     known.logs = withItem(known.logs, log, ({ index }) => index);
     return log;
   }
@@ -336,7 +336,7 @@ export class Traffic extends Store {
 }
 
 /** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
-export function observe(gauge: Gauge, { first, last }: Origin, offset: number): void {
+export function observe(gauge: Gauge, { first, last }: RequestInfo, offset: number): void {
   const isStale = offset < (gauge.value ?? 0) && earliestSeconds(first, gauge.seen) <= (gauge.last?.time ?? 0);
   if (offset >= 0 && !isStale) gauge.set(last, offset);
 }
@@ -347,19 +347,19 @@ function earliestSeconds(packet: PacketPosition, other: PacketPosition | null): 
 }
 
 /** A response that had to wait may have an offset from before a deletion. */
-function noteLogStart(log: PartitionLog, { first }: Origin, offset: number): void {
+function noteLogStart(log: PartitionLog, { first }: RequestInfo, offset: number): void {
   if (offset < 0 || (offset < (log.logStartOffset ?? 0) && log.logStartSeen !== null && leastElapsed(log.logStartSeen, first) < 0)) return;
   log.logStartOffset = offset;
   log.logStartSeen = first;
 }
 
-function flowOf(topic: TopicTraffic | undefined, { client, server }: Origin, role: Role, topics: Topics): Flow | undefined {
+function flowOf(topic: TopicTraffic | undefined, { client, server }: RequestInfo, role: Role, topics: Topics): Flow | undefined {
   const flows = candidates(topic?.flows, client.serial);
   for (let i = 0; i < flows.length; i++) {
     const flow = flows[i] as Flow;
     if (flow.role !== role || flow.clientSerial !== client.serial) continue;
-    if (!topics.hasSeveralClusters || flow.origin.server === server) return flow;
-    if (topics.key(flow.nameOrId, flow.origin.server) === topics.key(flow.nameOrId, server)) return flow;
+    if (!topics.hasSeveralClusters || flow.request.server === server) return flow;
+    if (topics.key(flow.nameOrId, flow.request.server) === topics.key(flow.nameOrId, server)) return flow;
   }
   return undefined;
 }
@@ -387,15 +387,15 @@ function addVolume(flow: Flow, time: number, { records, bytes, count }: Batches,
   flow.volume.add(time, sign * records, sign * bytes);
 }
 
-function newFlow(origin: Origin, role: Role, nameOrId: string, resolution: Resolution): Flow {
+function newFlow(request: RequestInfo, role: Role, nameOrId: string, resolution: Resolution): Flow {
   return {
     role,
-    clientSerial: origin.client.serial,
+    clientSerial: request.client.serial,
     nameOrId,
     topic: null,
     group: null,
-    origin,
-    first: origin.first,
+    request,
+    first: request.first,
     principal: null,
     shareGroup: null,
     requests: 0,

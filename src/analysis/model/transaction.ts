@@ -1,7 +1,7 @@
 import { sumOf } from '../../base/collections.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Flow, PartitionLog } from './traffic.ts';
 import type { Produced } from './traffic-events.ts';
 
@@ -27,9 +27,9 @@ export interface Write {
 
 /** The requests of a transaction that were refused because it was over. */
 export interface Refusals {
-  readonly first: Origin;
+  readonly first: RequestInfo;
   readonly errorCode: number;
-  latest: Origin;
+  latest: RequestInfo;
 }
 
 /** One transaction, as far as the capture shows it. */
@@ -37,7 +37,7 @@ export class Transaction {
   readonly producer: ProducerOfId;
   readonly client: Client;
   /** Its first request in the capture. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
   /**
@@ -45,7 +45,7 @@ export class Transaction {
    */
   readonly writes = new Map<PartitionLog, Write[]>();
   /** Its latest accepted request. */
-  latest: Origin;
+  latest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
   ended: PacketPosition | null = null;
   /** That evidence is a transaction marker. */
@@ -65,10 +65,10 @@ export class Transaction {
   readonly #flows = new Set<Flow>();
   #isSettled = false;
 
-  constructor(producer: ProducerOfId, client: Client, origin: Origin, timeoutMillis: number | null) {
+  constructor(producer: ProducerOfId, client: Client, request: RequestInfo, timeoutMillis: number | null) {
     this.producer = producer;
     this.client = client;
-    this.origin = this.latest = origin;
+    this.request = this.latest = request;
     this.timeoutMillis = timeoutMillis;
   }
 
@@ -87,17 +87,17 @@ export class Transaction {
 
   /** The timeout runs from the first partition or group that is added (`TransactionMetadata.txnStartTimestamp`). */
   isOverdueAt(at: PacketPosition | null): boolean {
-    return this.timeoutMillis !== null && elapsed(this.origin.first, at) > this.timeoutMillis;
+    return this.timeoutMillis !== null && elapsed(this.request.first, at) > this.timeoutMillis;
   }
 
   /** Whether a request may have ended this transaction. The marker that a request causes may be seen before its response. */
-  mayBeEndedBy({ first }: Origin): boolean {
+  mayBeEndedBy({ first }: RequestInfo): boolean {
     return this.ended === null || !isAfter(first, this.ended);
   }
 
   /** Whether a batch certainly belongs to this transaction: a marker takes an offset, so none can lie between adjacent batches. */
-  isContinuedBy(partition: PartitionLog, { origin, baseOffset }: Produced): boolean {
-    return origin === this.origin || baseOffset <= (this.writes.get(partition)?.[0]?.nextOffset ?? -1);
+  isContinuedBy(partition: PartitionLog, { request, baseOffset }: Produced): boolean {
+    return request === this.request || baseOffset <= (this.writes.get(partition)?.[0]?.nextOffset ?? -1);
   }
 
   /** `partition` is the entry in the full model. `log` is the same entry, or its counterpart in a filtered count. */

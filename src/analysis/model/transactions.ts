@@ -1,9 +1,9 @@
 import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../limits.ts';
-import { isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -35,7 +35,7 @@ export interface TransactionCounts {
 export interface TransactionalWriter extends PartitionEvent {
   readonly transactionalId: string;
   /** The Produce request with the latest batch. */
-  origin: Origin;
+  request: RequestInfo;
   /**
    * The first and the latest offsets at which a transaction may have begun. A marker takes an offset, so there is always a gap between the
    * batches of two transactions.
@@ -75,8 +75,8 @@ export class Transactions extends PerClusterStore {
   /** Counts one for each transaction that is kept, and one for each partition that it wrote to. */
   readonly #budget = this.budget('transactions and their partitions', MAX_TRANSACTION_WRITES);
   /** The latest request that ended a transaction, or was the first to be rejected because that transaction had ended. */
-  #lastEnd: { readonly origin: Origin; readonly transaction: Transaction } | null = null;
-  #lastProduce: Origin | null = null;
+  #lastEnd: { readonly request: RequestInfo; readonly transaction: Transaction } | null = null;
+  #lastProduce: RequestInfo | null = null;
   readonly #traffic: Traffic;
 
   constructor(limits: Limits, brokers: Brokers, traffic: Traffic) {
@@ -110,34 +110,34 @@ export class Transactions extends PerClusterStore {
   }
 
   /** Whether a request was refused because its transaction had timed out. */
-  isRefusedAfterTimeout(origin: Origin, transactionalId: string): boolean {
-    const transactions = this.#ids.get(origin.server, transactionalId)?.transactions ?? [];
-    return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === origin && isTimedOut);
+  isRefusedAfterTimeout(request: RequestInfo, transactionalId: string): boolean {
+    const transactions = this.#ids.get(request.server, transactionalId)?.transactions ?? [];
+    return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === request && isTimedOut);
   }
 
   /** The transaction that a request names by its producer id and epoch, if it is still kept. */
-  namedBy(origin: Origin, producer: ProducerOfId): Transaction | undefined {
-    const state = this.#ids.get(origin.server, producer.transactionalId);
-    return state && sentIn(state, origin, producer);
+  namedBy(request: RequestInfo, producer: ProducerOfId): Transaction | undefined {
+    const state = this.#ids.get(request.server, producer.transactionalId);
+    return state && sentIn(state, request, producer);
   }
 
   /** If the request that was just read aborted a transaction, or was the first to find it aborted, returns that transaction. */
-  abortedAt(origin: Origin): Transaction | null {
+  abortedAt(request: RequestInfo): Transaction | null {
     const end = this.#lastEnd;
-    return end?.origin === origin && end.transaction.outcome === 'aborted' ? end.transaction : null;
+    return end?.request === request && end.transaction.outcome === 'aborted' ? end.transaction : null;
   }
 
   /** Whether this Produce is the one that was just read. */
-  hasRead(origin: Origin): boolean {
-    return this.#lastProduce === origin;
+  hasRead(request: RequestInfo): boolean {
+    return this.#lastProduce === request;
   }
 
   /**
    * Records that a broker responded as the coordinator of an id, or responded that it isn't the coordinator. `stream` is the number of the
    * connection.
    */
-  coordinated(origin: Origin, transactionalId: string, stream: number, isCoordinator: boolean): void {
-    const state = this.#stateOf(origin, transactionalId);
+  coordinated(request: RequestInfo, transactionalId: string, stream: number, isCoordinator: boolean): void {
+    const state = this.#stateOf(request, transactionalId);
     const latest = state.transactions.at(-1);
     state.hasCoordinator = isCoordinator;
     if (!isCoordinator && latest?.outcome === null) latest.isWatched = state.hasMarkers;
@@ -155,28 +155,28 @@ export class Transactions extends PerClusterStore {
    * CONCURRENT_TRANSACTIONS (`TransactionCoordinator.prepareInitProducerIdTransit`); `timeoutMillis` is null for that response. So by the
    * time of a successful response, the previous transaction has already ended.
    */
-  initialized(origin: Origin, transactionalId: string, timeoutMillis: number | null): void {
-    const state = this.#stateOf(origin, transactionalId);
+  initialized(request: RequestInfo, transactionalId: string, timeoutMillis: number | null): void {
+    const state = this.#stateOf(request, transactionalId);
     const latest = state.transactions.at(-1);
-    if (timeoutMillis !== null) state.init = { client: origin.client, timeoutMillis };
-    if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(origin)) return;
-    latest.ended ??= origin.first;
+    if (timeoutMillis !== null) state.init = { client: request.client, timeoutMillis };
+    if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(request)) return;
+    latest.ended ??= request.first;
     // Without CONCURRENT_TRANSACTIONS, the transaction may have committed at a coordinator outside the capture.
     if (latest.hasGap || (timeoutMillis !== null && !latest.isWatched)) return;
-    latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(origin.first) ? 'coordinator' : 'new-instance';
+    latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(request.first) ? 'coordinator' : 'new-instance';
     latest.settle('aborted');
-    this.#lastEnd = { origin, transaction: latest };
+    this.#lastEnd = { request, transaction: latest };
   }
 
   /** A partition or a group was added to a transaction. In v2 a broker does that for the producer (KIP-890). */
-  added(origin: Origin, producer: ProducerOfId, isByBroker = false): Transaction | undefined {
-    const state = this.#stateOf(origin, producer.transactionalId);
-    const client = isByBroker ? state.init?.client : origin.client;
+  added(request: RequestInfo, producer: ProducerOfId, isByBroker = false): Transaction | undefined {
+    const state = this.#stateOf(request, producer.transactionalId);
+    const client = isByBroker ? state.init?.client : request.client;
     const latest = state.transactions.at(-1);
     const laterBy = latest?.producer.producerId === producer.producerId ? producer.producerEpoch - latest.producer.producerEpoch : 1;
     if (client === undefined || laterBy < 0) return undefined;
-    if (laterBy > 0 || latest?.ended !== null) return this.#begin(state, origin, producer, client);
-    latest.latest = origin;
+    if (laterBy > 0 || latest?.ended !== null) return this.#begin(state, request, producer, client);
+    latest.latest = request;
     return latest;
   }
 
@@ -185,13 +185,13 @@ export class Transactions extends PerClusterStore {
    * `hasOwnEpoch`: the producer uses transactions v2.
    */
   produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string, hasOwnEpoch: boolean): void {
-    const { origin, errorCode, batches } = event;
+    const { request, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
-    this.#lastProduce = origin;
-    if (errorCode) this.refused(origin, producer, errorCode);
+    this.#lastProduce = request;
+    if (errorCode) this.refused(request, producer, errorCode);
     if (errorCode !== 0) return;
     if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
-    const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
+    const transaction = batches.producerId < 0 ? undefined : this.added(request, producer);
     const whole = this.#traffic.logOf(event);
     const log = traffic.logOf(event);
     if (!transaction || !whole || !log) return;
@@ -200,43 +200,43 @@ export class Transactions extends PerClusterStore {
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
-  ended(origin: Origin, producer: ProducerOfId, outcome: Outcome | null): void {
-    const state = this.#stateOf(origin, producer.transactionalId);
-    const transaction = sentIn(state, origin, producer) ?? (outcome && this.added(origin, producer));
+  ended(request: RequestInfo, producer: ProducerOfId, outcome: Outcome | null): void {
+    const state = this.#stateOf(request, producer.transactionalId);
+    const transaction = sentIn(state, request, producer) ?? (outcome && this.added(request, producer));
     if (!transaction) return;
     const isFirstEnd = transaction.outcome === null || (transaction.endedBy !== 'client' && transaction.refusals === null);
     // In v2 the coordinator also accepts the abort of a transaction that it has aborted itself.
-    if (transaction.mayBeEndedBy(origin) || outcome === 'committed') transaction.endedBy = 'client';
-    transaction.ended ??= origin.first;
+    if (transaction.mayBeEndedBy(request) || outcome === 'committed') transaction.endedBy = 'client';
+    transaction.ended ??= request.first;
     if (outcome === null) return;
-    if (isFirstEnd) this.#lastEnd = { origin, transaction };
+    if (isFirstEnd) this.#lastEnd = { request, transaction };
     transaction.settle(outcome);
   }
 
   /** `isCommit`: the request is an EndTxn that commits, for which INVALID_TXN_STATE means that the transaction was aborted. */
-  refused(origin: Origin, producer: ProducerOfId, errorCode: number, isCommit = false): void {
+  refused(request: RequestInfo, producer: ProducerOfId, errorCode: number, isCommit = false): void {
     if (!abortedErrors.has(errorCode)) return;
-    const state = this.#stateOf(origin, producer.transactionalId);
-    const transaction = sentIn(state, origin, producer);
+    const state = this.#stateOf(request, producer.transactionalId);
+    const transaction = sentIn(state, request, producer);
     if (transaction === undefined || transaction.endedBy === 'client') return;
-    if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(origin.last)) return;
-    if (transaction.refusals === null) this.#lastEnd = { origin, transaction };
-    transaction.refusals ??= { first: origin, latest: origin, errorCode };
-    transaction.refusals.latest = origin;
-    transaction.ended ??= origin.last;
+    if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(request.last)) return;
+    if (transaction.refusals === null) this.#lastEnd = { request, transaction };
+    transaction.refusals ??= { first: request, latest: request, errorCode };
+    transaction.refusals.latest = request;
+    transaction.ended ??= request.last;
     if (state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
   }
 
   /** A marker of a WriteTxnMarkers request. */
-  markerWritten(origin: Origin, producerId: number, producerEpoch: number, outcome: Outcome): void {
-    const state = this.#byProducerId.get(origin.server, producerId);
+  markerWritten(request: RequestInfo, producerId: number, producerEpoch: number, outcome: Outcome): void {
+    const state = this.#byProducerId.get(request.server, producerId);
     const transaction = state?.transactions.findLast(
-      (each) => each.producer.producerId === producerId && isAfter(origin.first, each.origin.last),
+      (each) => each.producer.producerId === producerId && isAfter(request.first, each.request.last),
     );
     const laterBy = producerEpoch - (transaction?.producer.producerEpoch ?? Number.NaN);
     if (!state || !transaction || (laterBy !== 0 && laterBy !== 1)) return;
     state.hasMarkers = true;
-    markEnd(transaction, origin.first);
+    markEnd(transaction, request.first);
     if (outcome === 'aborted' && laterBy === 1 && state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
     else transaction.settle(outcome);
   }
@@ -245,8 +245,8 @@ export class Transactions extends PerClusterStore {
    * Records a marker in a Fetch response. Its record isn't decoded, so only the response's list of aborted transactions shows whether it is
    * an abort.
    */
-  markerFetched({ origin, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
-    const state = this.#byProducerId.get(origin.server, producerId);
+  markerFetched({ request, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
+    const state = this.#byProducerId.get(request.server, producerId);
     if (state === undefined) return;
     const logs = this.#traffic.logsOf(topic, partition);
     for (const transaction of state.transactions) {
@@ -255,7 +255,7 @@ export class Transactions extends PerClusterStore {
       const writes = logs.flatMap((log) => transaction.writes.get(log) ?? []);
       const [write] = writes;
       if (write === undefined || offset < write.firstOffset) continue;
-      markEnd(transaction, origin.last);
+      markEnd(transaction, request.last);
       if (abortedFrom === null || abortedFrom > write.firstOffset || offset < write.nextOffset) continue;
       if (state.hasCoordinator && !transaction.hasGap && laterBy === 1) abortByCoordinator(transaction);
       // The writes to other partitions may belong to other transactions, whose EndTxn the capture lacks.
@@ -267,19 +267,19 @@ export class Transactions extends PerClusterStore {
     return [...this.#ids.values()].flatMap(({ transactions }) => transactions);
   }
 
-  #begin(state: IdState, origin: Origin, { producerId, producerEpoch }: ProducerOfId, client: Client) {
+  #begin(state: IdState, request: RequestInfo, { producerId, producerEpoch }: ProducerOfId, client: Client) {
     const { transactionalId, init, transactions } = state;
     const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
     const previous = transactions.at(-1);
-    if (previous !== undefined) previous.ended ??= origin.first;
+    if (previous !== undefined) previous.ended ??= request.first;
     if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#budget.isUsedUp)) this.#retire(transactions);
     if (!this.#budget.take()) return undefined;
-    const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, origin, timeoutMillis);
+    const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, request, timeoutMillis);
     transaction.isWatched = state.hasCoordinator || state.hasMarkers;
     transactions.push(transaction);
     const create = () => ({ earlier: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
     this.#clients.ensure(client, create).kept.set(transaction, state);
-    this.#byProducerId.set(origin.server, producerId, state);
+    this.#byProducerId.set(request.server, producerId, state);
     return transaction;
   }
 
@@ -293,16 +293,16 @@ export class Transactions extends PerClusterStore {
     else this.#budget.release(1 + transaction.writes.size);
   }
 
-  #noteWriter(transactionalId: string, { origin, topic, partition, baseOffset, batches }: Produced): void {
-    const create = () => ({ transactionalId, origin, topic, partition, starts: [], nextOffset: -1 });
-    const writer = this.writers.ensure(origin.server, `${origin.client.serial} ${partition} ${topic} ${transactionalId}`, create);
+  #noteWriter(transactionalId: string, { request, topic, partition, baseOffset, batches }: Produced): void {
+    const create = () => ({ transactionalId, request, topic, partition, starts: [], nextOffset: -1 });
+    const writer = this.writers.ensure(request.server, `${request.client.serial} ${partition} ${topic} ${transactionalId}`, create);
     if (baseOffset !== writer.nextOffset && writer.starts.push(baseOffset) > KEPT_STARTS) writer.starts.splice(1, 1);
     writer.nextOffset = baseOffset + batches.records;
-    writer.origin = origin;
+    writer.request = request;
   }
 
-  #stateOf(origin: Origin, transactionalId: string): IdState {
-    return this.#ids.ensure(origin.server, transactionalId, () => ({
+  #stateOf(request: RequestInfo, transactionalId: string): IdState {
+    return this.#ids.ensure(request.server, transactionalId, () => ({
       transactionalId,
       init: null,
       hasCoordinator: false,
@@ -313,10 +313,10 @@ export class Transactions extends PerClusterStore {
 }
 
 /** The transaction that a request belongs to. This may not be the latest one, because a request without a response is reported late. */
-function sentIn({ transactions }: IdState, { first }: Origin, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
+function sentIn({ transactions }: IdState, { first }: RequestInfo, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
   return transactions.findLast(
-    ({ producer, origin }) =>
-      producer.producerId === producerId && producer.producerEpoch === producerEpoch && !isAfter(origin.first, first),
+    ({ producer, request }) =>
+      producer.producerId === producerId && producer.producerEpoch === producerEpoch && !isAfter(request.first, first),
   );
 }
 

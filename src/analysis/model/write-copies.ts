@@ -2,7 +2,7 @@
 // be captured at both ends. This file recognises these copies.
 
 import { type ConfigWrite, MAX_LAG_MILLIS } from '../../configs/facts.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Brokers } from './brokers.ts';
 
 /** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */

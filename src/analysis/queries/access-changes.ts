@@ -2,11 +2,11 @@ import { indexed } from '../../base/collections.ts';
 import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
 import { aclMembers } from '../../contract/access-words.ts';
 import { isoTime } from '../../contract/time.ts';
-import { inOrder } from '../../origin/instants.ts';
 import { type Acl, isForAnyResource } from '../../protocol/schema/acls.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { Quota, QuotaTarget } from '../../protocol/schema/quotas.ts';
+import { inOrder } from '../../request/instants.ts';
 import { accessControlAt } from '../entities/access.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import type { EntryHistory, Period } from '../entities/entry-history.ts';
@@ -33,11 +33,11 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const { model } = scope;
   const { operations } = model;
   const facts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const byCluster = indexed(facts, ({ origin }) => clusterIdOf(model, origin.server));
-  const rows = [...byCluster].flatMap(([clusterId, [{ origin }]]) => {
-    const { acls, quotas } = accessControlAt(model, origin.server);
+  const byCluster = indexed(facts, ({ request }) => clusterIdOf(model, request.server));
+  const rows = [...byCluster].flatMap(([clusterId, [{ request }]]) => {
+    const { acls, quotas } = accessControlAt(model, request.server);
     const isChosen = (step: Period<unknown, unknown>) =>
-      clusterIdOf(model, step.origin.server) === clusterId && scope.hasRequest(step.origin);
+      clusterIdOf(model, step.request.server) === clusterId && scope.hasRequest(step.request);
     const aclSteps = stepsOf(acls, (acl) => hasAcl(scope, acl)).filter(isChosen);
     const quotaSteps = stepsOf(quotas, ({ key }) => !scope.filter?.topics && scope.hasKey(key)).filter(isChosen);
     return [
@@ -102,8 +102,8 @@ function quotaValue(quota: Quota | null | undefined): QuotaValue {
 }
 
 function changeMembers(step: Step<unknown, unknown>, isSame: boolean, { packets, scope }: ConfigOptions): AccessChangeMembers {
-  const { origin, isChange, previous, before } = step;
-  const { client, endpoint, principal, apiKey, server, first, last } = origin;
+  const { request, isChange, previous, before } = step;
+  const { client, endpoint, principal, apiKey, server, first, last } = request;
   const clusterId = clusterIdOf(scope.model, server);
   return {
     ...(clusterId === null ? {} : { clusterId }),

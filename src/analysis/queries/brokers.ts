@@ -1,7 +1,7 @@
 import { indexed, interned } from '../../base/collections.ts';
 import type { BrokerRow } from '../../contract/broker-rows.ts';
-import { compareTimes } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { compareTimes } from '../../request/instants.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf } from '../entities/brokers.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import { type Partition, type PartitionLog, withPartition } from '../entities/topics.ts';
@@ -36,7 +36,7 @@ export class BrokerQuery {
     const { model, filteredCounts } = scope;
     const logs = [...filteredCounts.volumes.traffic.topics()].flatMap((topic) => itemsOf(topic.logs));
     this.listeners = indexed(nodes.listeners.values(), ({ nodeId, server }) => brokerWithId(model, nodeId, server));
-    this.disks = indexed(nodes.disks.values(), ({ origin }) => brokerAt(model, origin.server));
+    this.disks = indexed(nodes.disks.values(), ({ request }) => brokerAt(model, request.server));
     this.logs = indexed(
       logs.map((log) => withPartition(model, log, log.server)),
       ({ server }) => brokerAt(model, server),

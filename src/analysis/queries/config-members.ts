@@ -1,11 +1,11 @@
 import type { Cause } from '../../configs/facts.ts';
 import type { CauseMembers, ChangeAuthor, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../contract/rows.ts';
-import type { PacketNames } from '../../origin/instants.ts';
 import { redactedText } from '../../protocol/decode/content.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { isDefaultConfig, type ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
 import { codeName, configSources, resourceTypes } from '../../protocol/schema/enums.ts';
+import type { PacketNames } from '../../request/instants.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** The options of all queries about configs. */

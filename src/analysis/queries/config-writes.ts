@@ -56,10 +56,10 @@ const deletions = derived(({ operations, topics }) =>
 export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
   const all = deletions(model).get(write.resource.name) ?? [];
-  const start = countUntil(all, write.first, ({ origin }) => origin.first);
-  const next = all.slice(start, start + LOOK_BACK).find(({ origin }) => model.brokers.mayBeOneCluster(origin.server, write.server));
-  if (next === undefined || !scope.overlaps(next.origin.first, null)) return {};
-  const { first, client, endpoint, principal } = next.origin;
+  const start = countUntil(all, write.first, ({ request }) => request.first);
+  const next = all.slice(start, start + LOOK_BACK).find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
+  if (next === undefined || !scope.overlaps(next.request.first, null)) return {};
+  const { first, client, endpoint, principal } = next.request;
   return { deleted: { time: isoTime(first), ...packets.ref(first), clientId: client.id, client: endpoint, principal } };
 }
 

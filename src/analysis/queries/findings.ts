@@ -4,7 +4,7 @@ import { type Message, messageText, withMessages } from '../../contract/message.
 import type { FindingRow } from '../../contract/rows.ts';
 import { withPatternsAmong } from '../../contract/service-name.ts';
 import { isoTime } from '../../contract/time.ts';
-import type { PacketNames } from '../../origin/instants.ts';
+import type { PacketNames } from '../../request/instants.ts';
 import { withCluster } from '../findings/clusters.ts';
 import { fold, isFolded } from '../findings/fold.ts';
 import { type Linked, link } from '../findings/link.ts';

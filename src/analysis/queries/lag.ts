@@ -1,7 +1,7 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type LagMembers, TIME_PARTS } from '../../contract/traffic-rows.ts';
-import { spanOf } from '../../origin/instants.ts';
+import { spanOf } from '../../request/instants.ts';
 import { type CommittedOffset, firstUncommittedOffset, knownSince, lagAt } from '../entities/offsets.ts';
 import type { ShareOffset } from '../entities/shares.ts';
 import { isInDoubt, plus } from '../entities/traffic.ts';
@@ -107,7 +107,7 @@ function isReported(offset: Offset): offset is ShareOffset {
 function reportedLagMembers(known: readonly ShareOffset[]): LagMembers {
   const lag = lagSum(known);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
-  const time = isoTime(spanOf(known.map(({ latest }) => latest.origin.last)).first);
+  const time = isoTime(spanOf(known.map(({ latest }) => latest.request.last)).first);
   const firstLag = known.every(({ first }) => first.lag !== null) ? sumOf(known, ({ first }) => first.lag ?? 0) : null;
   return { ...UNKNOWN_LAG, lag, firstLag, lastKnown: time === null ? null : { time, lag }, isShareGroup: true };
 }

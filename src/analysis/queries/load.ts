@@ -1,9 +1,9 @@
 import { indexed, type NonEmpty, sumOf } from '../../base/collections.ts';
 import type { LoadMeasure, LoadRow } from '../../contract/load-row.ts';
 import { type Message, message, messageText, withMessages } from '../../contract/message.ts';
-import type { Client } from '../../origin/origin.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import type { Client } from '../../request/request-info.ts';
 import * as say from '../findings/say.ts';
 import { byService, consumerName, type Service, serviceOf } from '../findings/services.ts';
 import type { ClientLoad } from '../model/requests.ts';

@@ -3,5 +3,5 @@ import type { Scope } from '../scope/scope.ts';
 
 /** The lost batches whose Produce requests match the filter and its time window. Filters by topic are left to the caller. */
 export function lossesIn(scope: Scope): Loss[] {
-  return lossesOf(scope.model).filter(({ origin }) => scope.hasRequest(origin));
+  return lossesOf(scope.model).filter(({ request }) => scope.hasRequest(request));
 }

@@ -1,5 +1,5 @@
 import type { FindingRow } from '../../contract/rows.ts';
-import { PacketNames } from '../../origin/instants.ts';
+import { PacketNames } from '../../request/instants.ts';
 import type { Scope } from '../scope/scope.ts';
 import { findingsIn, foldedFindings } from './findings.ts';
 

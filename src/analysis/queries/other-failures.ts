@@ -5,13 +5,13 @@ import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.
 import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
 import type { FailureRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
-import { elapsed, inOrder, isAfter, type PacketNames, type Span, spanOf } from '../../origin/instants.ts';
-import type { Server } from '../../origin/server.ts';
-import { RECOVERY_MILLIS } from '../../origin/timings.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
 import { codeName, TOPIC } from '../../protocol/schema/enums.ts';
 import { errorCodesOf, errorNames } from '../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
+import { elapsed, inOrder, isAfter, type PacketNames, type Span, spanOf } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import type { Connection } from '../entities/connections.ts';
 import { brokersOf, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
 import { sentence } from '../findings/render.ts';
@@ -68,18 +68,18 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
       outageBehindFailure(model, episode) === undefined &&
       !coverages.some((isCovered) => isCovered(episode)),
   );
-  return grouped(inOrder(others), ({ origin, code, broker }) => [broker.clusterId, origin.apiKey, code])
+  return grouped(inOrder(others), ({ request, code, broker }) => [broker.clusterId, request.apiKey, code])
     .flatMap((alike) => {
-      const byClient = grouped(alike, ({ origin: { client } }) => client.nodeId !== null || client.id);
+      const byClient = grouped(alike, ({ request: { client } }) => client.nodeId !== null || client.id);
       return byClient.length > MAX_SEPARATE_CLIENTS ? [alike] : byClient;
     })
     .map((alike) => {
-      const [{ origin, code }] = alike;
+      const [{ request, code }] = alike;
       return {
         ...spanOf(alike),
-        error: { apiKey: origin.apiKey, code },
+        error: { apiKey: request.apiKey, code },
         outcome: null,
-        server: origin.server,
+        server: request.server,
         count: countResponses(alike),
         text: () => [errorSentence(scope, alike), meaningSentence(scope, alike), outcomeSentence(model, alike, scope.span.end)],
       };
@@ -93,9 +93,9 @@ function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
   const subjects = new Set(found.flatMap(({ linked: { finding } }) => (finding.about.errors?.length && finding.subjects) || []));
   return (failure) => {
     if (subjects.has(failure)) return true;
-    const { code, group, origin } = failure;
+    const { code, group, request } = failure;
     const hasClient = ({ about: { clients = [], groups = [] } }: Finding) =>
-      clients.some(({ id, host }) => id === origin.client.id && host === origin.client.host) || groups.some((each) => each === group);
+      clients.some(({ id, host }) => id === request.client.id && host === request.client.host) || groups.some((each) => each === group);
     return (byCode.get(code) ?? []).some(({ finding }) => isDuring(finding, failure) && hasClient(finding));
   };
 }
@@ -108,13 +108,13 @@ export function leaderChangeCoverage(model: Model, found: readonly Found[]): (fa
   const byTopic = indexed(changes, ({ topic }) => topic);
   const ofCoordinators = changes.filter(({ topic }) => coordinatorTopics.has(topic.name));
   return (failure) => {
-    const { code, topic, broker, origin, first } = failure;
+    const { code, topic, broker, request, first } = failure;
     if (coordinatorErrors.has(code))
       return ofCoordinators.some((each) => each.topic.clusterId === broker.clusterId && isDuring(each.finding, failure));
     if (!leaderErrors.has(code) || topic === null) return false;
     return (
       (byTopic.get(topic.likely) ?? []).some(({ finding }) => isDuring(finding, failure)) ||
-      outageAt(model, origin.server, first, (outage) => mayHost(outage, topic)) !== undefined
+      outageAt(model, request.server, first, (outage) => mayHost(outage, topic)) !== undefined
     );
   };
 }
@@ -122,9 +122,9 @@ export function leaderChangeCoverage(model: Model, found: readonly Found[]): (fa
 /** Returns a test of whether an error only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
 function restartCoverage(model: Model): (failure: Failure) => boolean {
   const stops = outages(model).filter(({ kind }) => kind !== 'unresponsive');
-  return ({ code, count, origin, latest }) => {
+  return ({ code, count, request, latest }) => {
     if (!sessionErrors.has(code)) return false;
-    const before = [origin, latest].map(({ server, last }) =>
+    const before = [request, latest].map(({ server, last }) =>
       stops.filter(({ servers, first }) => servers.includes(server) && isAfter(last, first)),
     );
     return before.every((own) => own.length > 0) && count <= new Set(before.flat()).size;
@@ -136,26 +136,26 @@ function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
 }
 
 function errorSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
-  const [{ origin, code }] = alike;
+  const [{ request, code }] = alike;
   const resources = resourcesOf(alike.flatMap((each) => resourceOfFailure(each) ?? []));
   const groups = resourcesOf(alike.flatMap(({ topic, group }) => (topic && group) ?? []));
-  const clients = unique(alike, (each) => each.origin.client);
+  const clients = unique(alike, (each) => each.request.client);
   const namesOf = ({ count, brief, listed }: typeof resources) => (count > MAX_NAMED ? brief : listed);
-  const request = say.joined(
+  const requestText = say.joined(
     ' ',
-    message`${say.api(origin.apiKey)} from ${clients.length > MAX_NAMED ? say.clientsInBrief(clients) : say.clients(clients)}`,
+    message`${say.api(request.apiKey)} from ${clients.length > MAX_NAMED ? say.clientsInBrief(clients) : say.clients(clients)}`,
     resources.count > 0 && message`for ${namesOf(resources)}`,
     groups.count > 0 && message`in ${namesOf(groups)}`,
   );
-  return message`${request} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(model, alike))}`;
+  return message`${requestText} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(model, alike))}`;
 }
 
 function meaningSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
   const [failure] = alike;
-  const isBriefAtFollower = ({ origin, code, longestMillis }: Failure) =>
-    origin.apiKey === FETCH && origin.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
+  const isBriefAtFollower = ({ request, code, longestMillis }: Failure) =>
+    request.apiKey === FETCH && request.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
   if (alike.every(isBriefAtFollower)) return plain('a follower gets this briefly when a partition is created, moved or deleted');
-  return hintOf(model, failure, failure.last)?.sentence ?? plain(errorFacts(failure.origin.apiKey, failure.code).meaning);
+  return hintOf(model, failure, failure.last)?.sentence ?? plain(errorFacts(failure.request.apiKey, failure.code).meaning);
 }
 
 function otherAttempts(scope: Scope): OtherFailure[] {

@@ -1,7 +1,7 @@
 import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
 import { isoTime } from '../../contract/time.ts';
-import { elapsed, type PacketNames } from '../../origin/instants.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { elapsed, type PacketNames } from '../../request/instants.ts';
 import { expiriesOf } from '../inference/groups/expiries.ts';
 import { type Rebalance, rebalancesOf } from '../inference/groups/rebalances.ts';
 import type { Member } from '../model/members.ts';
@@ -38,7 +38,7 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
 function isChosen(scope: Scope, { group, participants, absent, left, first, last }: Rebalance): boolean {
   const hasTopic = ({ topics = [] }: Participant) => topics.some((name) => scope.hasResource({ type: TOPIC, name }));
   const requests = [...participants.flatMap(({ join, sync }) => [join, sync]), ...[...absent, ...left].map(({ latest }) => latest)];
-  const hasRequest = scope.overlaps(first, last) && requests.some((origin) => origin && scope.hasRequest(origin));
+  const hasRequest = scope.overlaps(first, last) && requests.some((request) => request && scope.hasRequest(request));
   return hasRequest && (scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasTopic));
 }
 
@@ -47,11 +47,11 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
   const [waitedFor, neverSynced] = [new Set<Member | undefined>([...late, ...absent]), new Set<Member | undefined>(unsynced)];
   const row = (facts: Partial<Participant> & Pick<Participant, 'memberId'>, outcome: RebalanceMember['outcome']): RebalanceMember => {
     const { memberId, member, join, sync, topics, assignment } = facts;
-    const origin = join ?? sync ?? member?.latest;
+    const request = join ?? sync ?? member?.latest;
     return {
       memberId,
-      clientId: origin?.client.id ?? null,
-      client: origin?.endpoint ?? null,
+      clientId: request?.client.id ?? null,
+      client: request?.endpoint ?? null,
       outcome,
       statedReason: facts.reason ?? null,
       isLeader: memberId === facts.leaderId,

@@ -1,8 +1,8 @@
 import { indexed } from '../../base/collections.ts';
 import type { ReplicaRow } from '../../contract/broker-rows.ts';
 import { parseIsoTime } from '../../contract/time.ts';
-import { compareTimes, elapsed, isAfter, leastElapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
+import { compareTimes, elapsed, isAfter, leastElapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { knownPartitions } from '../entities/replicas.ts';
 import { inPartition, logsOf, type Partition } from '../entities/topics.ts';
@@ -19,7 +19,7 @@ export interface Replica {
   readonly leader: Broker | null;
   readonly row: ReplicaRow;
   /** Its last Fetch from the current leader. */
-  readonly fetch: Origin | null;
+  readonly fetch: RequestInfo | null;
   /** At the current leader. The row also covers former leaders. */
   readonly delays: readonly SparseTimeHistogram[];
 }
@@ -60,16 +60,16 @@ export class ReplicaQuery {
   /** A reassignment that nothing shows to have ended. */
   reassignmentOf(partition: Partition): Reassignment | null {
     const reassignment = this.#reassignments.get(partition);
-    if (!reassignment?.target || this.#mayBeOfDeletedTopic(partition, reassignment.origin)) return null;
-    const { origin, target, adding, isRemoving } = reassignment;
-    const listing = this.#details.listings.get(origin.server, 'latest');
-    if (listing && isAfter(listing.first, origin.last)) return null;
+    if (!reassignment?.target || this.#mayBeOfDeletedTopic(partition, reassignment.request)) return null;
+    const { request, target, adding, isRemoving } = reassignment;
+    const listing = this.#details.listings.get(request.server, 'latest');
+    if (listing && isAfter(listing.first, request.last)) return null;
     const { replicas, isr, stateTime } = this.#leaders.members(partition);
     const hasTarget = replicas?.length === target.length && target.every((nodeId) => replicas.includes(nodeId));
     // The old replicas are removed last (KIP-455), and a new one may have left the ISR since then.
     const isReached = hasTarget && (isRemoving || (adding ?? target).every((nodeId) => isr?.includes(nodeId)));
     // A new order of the same replicas takes effect at once.
-    return isReached && (adding?.length === 0 || !isOlder(stateTime, origin)) ? null : reassignment;
+    return isReached && (adding?.length === 0 || !isOlder(stateTime, request)) ? null : reassignment;
   }
 
   of(partition: Partition): Replica[] {
@@ -77,14 +77,14 @@ export class ReplicaQuery {
     const { leader: leaderId, replicas, isr, stateTime } = this.#leaders.members(partition);
     const seen = (this.#logs.get(partition) ?? [])
       .flatMap((log) =>
-        Array.from(log.followers, ([nodeId, follower]) => ({ nodeId, follower, log, from: brokerAt(model, follower.origin.server) })),
+        Array.from(log.followers, ([nodeId, follower]) => ({ nodeId, follower, log, from: brokerAt(model, follower.request.server) })),
       )
-      .filter(({ follower }) => !this.#mayBeOfDeletedTopic(partition, follower.origin))
-      .sort((one, other) => compareTimes(one.follower.origin.first, other.follower.origin.first));
+      .filter(({ follower }) => !this.#mayBeOfDeletedTopic(partition, follower.request))
+      .sort((one, other) => compareTimes(one.follower.request.first, other.follower.request.first));
     const leader = leaderId === null ? (seen.at(-1)?.from ?? null) : this.#leaders.leadingBroker(partition);
     const highWatermark = logsOf(model, filteredCounts.offsets.traffic).get(partition)?.highWatermark.value ?? -1;
     const adding = this.#adding(partition);
-    const newcomers = seen.filter(({ follower }) => replicas === null || isOlder(stateTime, follower.origin)).map(({ nodeId }) => nodeId);
+    const newcomers = seen.filter(({ follower }) => replicas === null || isOlder(stateTime, follower.request)).map(({ nodeId }) => nodeId);
     const nodeIds = [...new Set([...(replicas ?? isr ?? []), ...(adding ?? []), ...newcomers])].filter(
       (nodeId) => nodeId !== leader?.nodeId,
     );
@@ -104,11 +104,11 @@ export class ReplicaQuery {
         lag: fetchOffset === null || end < fetchOffset ? null : end - fetchOffset,
         delayMs: delayOf(own.map(({ follower }) => follower.delays)),
       };
-      return { partition, leader, row, fetch: current?.follower.origin ?? null, delays };
+      return { partition, leader, row, fetch: current?.follower.request ?? null, delays };
     });
   }
 
-  #mayBeOfDeletedTopic({ topic }: Partition, { last }: Origin): boolean {
+  #mayBeOfDeletedTopic({ topic }: Partition, { last }: RequestInfo): boolean {
     const replacement = lastReplacementOf(this.#scope.model, topic);
     return replacement !== undefined && leastElapsed(replacement.last, last) < 0;
   }
@@ -132,6 +132,6 @@ export function delayOf(delays: readonly SparseTimeHistogram[]): ReplicaRow['del
 }
 
 /** Whether the state of a partition was last seen before a request. */
-function isOlder(stateTime: string | null, { first }: Origin): boolean {
+function isOlder(stateTime: string | null, { first }: RequestInfo): boolean {
   return stateTime === null || elapsed(parseIsoTime(stateTime), first) > 0;
 }

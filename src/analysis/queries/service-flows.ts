@@ -13,7 +13,7 @@ const MIN_INSTANCES = 3;
  * differ from the others, in their errors, group or settings or by writing nearly everything, are kept apart.
  */
 export function flowsByService(model: Model, flows: readonly Flow[], most: number): Service<Flow>[] | null {
-  const clientOf = ({ origin }: Flow) => origin.client;
+  const clientOf = ({ request }: Flow) => request.client;
   if (!isWorthFolding(model, flows.length, most)) return null;
   const services = byServiceInTopic(model, flows, clientOf).flatMap((service) => {
     const { items } = service;

@@ -9,18 +9,18 @@ import type { ApiRow, CaptureRow, ClientRow, RefusalRow, SummaryRow } from '../.
 import { type ClientOnHost, countedServiceId, serviceId, serviceKey } from '../../contract/service-name.ts';
 import type { ServiceClientRow } from '../../contract/service-rows.ts';
 import { isoTime } from '../../contract/time.ts';
-import { compareTimes, elapsed, type PacketNames, spanOf } from '../../origin/instants.ts';
 import { apiFacts, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { codeNamed } from '../../protocol/schema/codes.ts';
 import { codeName, resourceTypes } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../protocol/schema/required-acls.ts';
+import { compareTimes, elapsed, type PacketNames, spanOf } from '../../request/instants.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { oriented, unreadData } from '../entities/connections.ts';
 import { resolvedFailure } from '../entities/failures.ts';
 import { isWorthFolding, knownIds } from '../findings/services.ts';
 import { hintOf } from '../findings/wording/hints.ts';
-import { overdueOrigins } from '../inference/brokers/waits.ts';
+import { requestsOverdue } from '../inference/brokers/waits.ts';
 import { capturePoint } from '../inference/capture-point.ts';
 import { exposuresOf } from '../inference/connections/exposures.ts';
 import type { Exposure } from '../model/connections.ts';
@@ -83,7 +83,7 @@ function captureRow(model: Model, record: SummaryRecord, { totals }: TrafficQuer
 
 function apiRows(scope: Scope): ApiRow[] {
   const overdue = indexed(
-    overdueOrigins(scope.model).filter((origin) => scope.hasRequest(origin)),
+    requestsOverdue(scope.model).filter((request) => scope.hasRequest(request)),
     ({ apiKey }) => apiKey,
   );
   return [...scope.filteredCounts.requests.requests.apis]
@@ -164,16 +164,16 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
   const isChosen = ({ typeName, name }: NamedResource) => scope.hasResource({ type: codeNamed(resourceTypes, typeName), name });
   const refused = filteredCounts.requests.errors
     .all()
-    .filter(({ origin, resource }) => origin.apiKey === DESCRIBE_CONFIGS && resource && isChosen(resource));
-  const keyOf = ({ origin, resource, code }: Failure) => [
-    clusterIdOf(model, origin.server),
-    origin.client.serial,
-    origin.principal,
+    .filter(({ request, resource }) => request.apiKey === DESCRIBE_CONFIGS && resource && isChosen(resource));
+  const keyOf = ({ request, resource, code }: Failure) => [
+    clusterIdOf(model, request.server),
+    request.client.serial,
+    request.principal,
     resource,
     code,
   ];
   return grouped(refused, keyOf).map((episodes) => {
-    const [{ origin, resource, code, details }] = episodes;
+    const [{ request, resource, code, details }] = episodes;
     const { typeName, name } = resource as NamedResource;
     const { first, last } = spanOf(episodes);
     const guard = requiredAcl(DESCRIBE_CONFIGS, code)?.resourceType;
@@ -184,9 +184,9 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
     const row: RefusalRow = {
       type: 'refusal',
       ...packets.ref(first),
-      clientId: origin.client.id,
-      address: origin.client.host,
-      principal: origin.principal,
+      clientId: request.client.id,
+      address: request.client.host,
+      principal: request.principal,
       resourceType: codeNamed(resourceTypes, typeName),
       resourceTypeName: typeName,
       resourceName: name,
@@ -204,14 +204,14 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
 }
 
 function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
-  for (const { origin, apiVersion, outcome } of scope.model.requests.unsupported.values()) {
-    if (!scope.hasExchange(origin.first)) continue;
-    const { client, endpoint, apiKey, first } = origin;
+  for (const { request, apiVersion, outcome } of scope.model.requests.unsupported.values()) {
+    if (!scope.hasExchange(request.first)) continue;
+    const { client, endpoint, apiKey, first } = request;
     yield { type: 'unsupported', clientId: client.id, client: endpoint, ...apiMembers(apiKey), apiVersion, ...packets.ref(first), outcome };
   }
-  for (const { origin, apiVersion, requests } of scope.filteredCounts.requests.requests.belowKafka4.values()) {
-    const minimum = apiFacts(origin.apiKey)?.minimumInKafka4 ?? null;
-    yield { type: 'belowKafka4', clientId: origin.client.id, ...apiMembers(origin.apiKey), apiVersion, minimum, requests };
+  for (const { request, apiVersion, requests } of scope.filteredCounts.requests.requests.belowKafka4.values()) {
+    const minimum = apiFacts(request.apiKey)?.minimumInKafka4 ?? null;
+    yield { type: 'belowKafka4', clientId: request.client.id, ...apiMembers(request.apiKey), apiVersion, minimum, requests };
   }
 }
 

@@ -14,9 +14,9 @@ import type {
   TopicRow,
   TrafficRow,
 } from '../../contract/traffic-rows.ts';
-import type { Server } from '../../origin/server.ts';
 import { codeName, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import type { Server } from '../../request/server.ts';
 import type { Group } from '../entities/groups.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts';
 import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
@@ -71,7 +71,7 @@ export class TrafficQuery {
       ({ topic, group, server }) => this.#isChosen(topic, group) && tookPart(group, server),
     );
     this.#shareOffsets = shareOffsetsIn(model, filteredCounts.offsets.shares).filter(
-      ({ topic, group, origin }) => this.#isChosen(topic, group) && tookPart(group, origin.server),
+      ({ topic, group, request }) => this.#isChosen(topic, group) && tookPart(group, request.server),
     );
     this.#deliveries = indexed(shareDeliveriesIn(model, filteredCounts.volumes.shares), flowKey);
     this.#lag = new LagQuery(scope);
@@ -125,7 +125,7 @@ export class TrafficQuery {
 
   #topicRow(flows: NonEmpty<Flow>): TopicRow {
     const producers = flows.filter(({ role }) => role === 'producer');
-    const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
+    const ids = [...new Set(producers.map(({ request }) => request.client.id))];
     return {
       type: 'topic',
       ...topicMembers(flows[0].topic),
@@ -144,7 +144,7 @@ export class TrafficQuery {
   #topicWithServices(flows: NonEmpty<Flow>): TopicRow | ServiceTopicRow {
     const [model, row] = [this.#model, this.#topicRow(flows)];
     const producers = flows.filter(({ role }) => role === 'producer');
-    const all = byServiceInTopic(model, producers, ({ origin }) => origin.client);
+    const all = byServiceInTopic(model, producers, ({ request }) => request.client);
     if (all.length === producers.length || !isWorthFolding(model, producers.length, NAMED_PRODUCERS - 1)) return row;
     const largest = largestFirst(all, ({ items }) => sumOf(items, ({ bytes }) => bytes));
     const services = say.listed(
@@ -167,13 +167,13 @@ export class TrafficQuery {
 
   /** `flow` is the sum of `instances`. */
   #flowRow(flow: Flow, instances: readonly Flow[] = [flow]): FlowRow {
-    const { role, origin, principal, requests, uncounted, acks, batches } = flow;
+    const { role, request, principal, requests, uncounted, acks, batches } = flow;
     const { recordsAborted, transactionsCommitted: committed, transactionsAborted: aborted } = flow;
     return {
       type: 'flow',
       role,
-      clientId: origin.client.id,
-      client: hostText(origin.client.host),
+      clientId: request.client.id,
+      client: hostText(request.client.host),
       principal,
       group: flow.group?.id ?? null,
       ...topicMembers(flow.topic),
@@ -191,7 +191,7 @@ export class TrafficQuery {
       recordsPerBatch: batches === 0 ? null : rounded(flow.records / batches),
       latencyMs: flow.latency.percentiles(),
       firstTime: isoTime(flow.first),
-      lastTime: isoTime(origin.last),
+      lastTime: isoTime(request.last),
       bytesOverTime: this.#bytesOverTime([flow]),
     };
   }
@@ -265,7 +265,7 @@ export class TrafficQuery {
     for (const offset of largestFirst(this.#offsets, (each) => lagOf(each) ?? -1)) {
       const { value, seen } = isCommitted(offset)
         ? offset.committed
-        : { value: offset.latest.startOffset, seen: offset.latest.origin.last };
+        : { value: offset.latest.startOffset, seen: offset.latest.request.last };
       const log = isCommitted(offset) ? offset.log : logsOf(this.#model, this.#scope.filteredCounts.offsets.traffic).get(offset.partition);
       yield {
         type: 'lag',
@@ -315,8 +315,8 @@ export function partitionMembers({ topic: { name: topic, id: topicId, clusterId 
 }
 
 /** The same for a flow, and for its deliveries and the facts of its partitions. */
-export function flowKey({ origin, topic }: Pick<Flow, 'origin' | 'topic'>): string {
-  return `${origin.client.serial} ${topic.serial}`;
+export function flowKey({ request, topic }: Pick<Flow, 'request' | 'topic'>): string {
+  return `${request.client.serial} ${topic.serial}`;
 }
 
 function deliveryMembers(deliveries: readonly ShareDelivery[]): Deliveries {

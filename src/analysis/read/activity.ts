@@ -1,31 +1,31 @@
-import { isAfter } from '../../origin/instants.ts';
 import { nanosBetween } from '../../pipeline/capture/packet.ts';
 import { heldApis } from '../../protocol/decode/allowed-wait.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
+import { isAfter } from '../../request/instants.ts';
 import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 
 export function activityHandler(activity: Activity): Handler {
   return {
-    DescribeConfigs: ({ origin }) => activity.describesByClientId.of(origin.client.id).add(secondsOf(origin.first), 1, 0),
+    DescribeConfigs: ({ request }) => activity.describesByClientId.of(request.client.id).add(secondsOf(request.first), 1, 0),
     anyApi(exchange) {
-      const { origin, decoded } = exchange;
-      if (activity.start === null || isAfter(activity.start, origin.first)) activity.start = origin.first;
-      if (activity.end === null || isAfter(origin.last, activity.end)) activity.end = origin.last;
+      const { request, decoded } = exchange;
+      if (activity.start === null || isAfter(activity.start, request.first)) activity.start = request.first;
+      if (activity.end === null || isAfter(request.last, activity.end)) activity.end = request.last;
       if (decoded.response === null) return;
-      const server = activity.servers.of(origin.server);
-      server.isController ||= controllerApis.has(origin.apiKey);
-      server.responses.add(secondsOf(origin.last), 1, 0);
-      server.latency.add(secondsOf(origin.first), latencyWithoutWaitNanos(exchange));
+      const server = activity.servers.of(request.server);
+      server.isController ||= controllerApis.has(request.apiKey);
+      server.responses.add(secondsOf(request.last), 1, 0);
+      server.latency.add(secondsOf(request.first), latencyWithoutWaitNanos(exchange));
       const codes: number[] = [];
       firstError(decoded.response, (code) => {
-        if (!isRoutineError(origin.apiKey, code) && !codes.includes(code)) codes.push(code);
+        if (!isRoutineError(request.apiKey, code) && !codes.includes(code)) codes.push(code);
         return false;
       });
-      for (const code of codes) activity.errorsByCode.of(code).add(secondsOf(origin.last), 1, 0);
+      for (const code of codes) activity.errorsByCode.of(code).add(secondsOf(request.last), 1, 0);
     },
   };
 }

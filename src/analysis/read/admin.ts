@@ -26,9 +26,9 @@ const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly er
 function actions<Name extends Api>(
   of: (requestBody: Bodies[`${Name}Request`], responseBody: Bodies[`${Name}Response`]) => Action[],
 ): ExchangeHook<Name> {
-  return ({ origin, requestBody, responseBody }, { operations }) => {
+  return ({ request, requestBody, responseBody }, { operations }) => {
     if (requestBody === null || responseBody === null || ('validateOnly' in requestBody && requestBody.validateOnly)) return;
-    for (const action of of(requestBody, responseBody)) operations.done(origin, action);
+    for (const action of of(requestBody, responseBody)) operations.done(request, action);
   };
 }
 
@@ -60,7 +60,7 @@ const access: Handler = {
         entry.ops.map(({ key, value, remove }) => ({ kind: 'quota', entity: entityOf(entry), key, value: remove ? null : value })),
       );
   }),
-  DescribeAcls({ origin, requestBody, responseBody }, { operations }) {
+  DescribeAcls({ request, requestBody, responseBody }, { operations }) {
     if (requestBody === null || responseBody?.errorCode !== 0) return;
     const filter = {
       typeName: codeName(aclResourceTypes, requestBody.resourceTypeFilter),
@@ -72,9 +72,9 @@ const access: Handler = {
       permission: codeName(aclPermissionTypes, requestBody.permissionType),
     };
     const acls = responseBody.resources.flatMap((resource) => resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)));
-    operations.aclListings.listed(origin, filter, acls);
+    operations.aclListings.listed(request, filter, acls);
   },
-  DescribeClientQuotas({ origin, requestBody, responseBody }, { operations }) {
+  DescribeClientQuotas({ request, requestBody, responseBody }, { operations }) {
     if (requestBody === null || responseBody?.errorCode !== 0) return;
     const components = requestBody.components.map(({ entityType: type, matchType, match }) =>
       matchType === MATCH_ANY ? { type } : { type, name: match },
@@ -83,7 +83,7 @@ const access: Handler = {
       const entity = entityOf(entry);
       return entry.values.map(({ key, value }) => ({ entity, key, value }));
     });
-    operations.quotaListings.listed(origin, { components, isStrict: requestBody.strict }, quotas);
+    operations.quotaListings.listed(request, { components, isStrict: requestBody.strict }, quotas);
   },
 };
 

@@ -1,8 +1,8 @@
 import { isIP } from '../../base/platform/node.ts';
 import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
-import type { Origin } from '../../origin/origin.ts';
 import { apiNames, METADATA } from '../../protocol/schema/api-keys.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
 import { endpointOf } from '../model/brokers.ts';
 import { preparingApis } from '../model/life-cycle.ts';
@@ -12,10 +12,10 @@ const LISTED_ADDRESSES = 3;
 
 /** Reads the API versions that servers support, and which clients get past their bootstrap. */
 export const offers: Handler = {
-  ApiVersions({ origin, responseBody, decoded, connectionState }, { servers }) {
+  ApiVersions({ request, responseBody, decoded, connectionState }, { servers }) {
     if (responseBody === null) return;
     connectionState.isUnnegotiated = responseBody.errorCode !== 0;
-    const server = servers.ensure(origin.server);
+    const server = servers.ensure(request.server);
     const bytes = decoded.exchange.response?.size ?? 0;
     // A server sends the same list on each connection, so a response of the same size is assumed to be identical.
     if (responseBody.errorCode !== 0 || server.offer?.bytes === bytes) return;
@@ -23,7 +23,7 @@ export const offers: Handler = {
     server.offer = {
       versions: new Map(known.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }])),
       bytes,
-      at: origin.last,
+      at: request.last,
     };
   },
   requestStarted(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
@@ -38,41 +38,41 @@ export const offers: Handler = {
 
 /** Which brokers and clusters clients are sent to. */
 export const bootstraps: Handler = {
-  ApiVersions({ origin }, model) {
-    if (origin.client.isBootstrapped || model.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
-    model.bootstraps.unfinished.ensure(origin.client, () => newBootstrap(origin, []));
+  ApiVersions({ request }, model) {
+    if (request.client.isBootstrapped || model.servers.of(request.server).offer?.versions.has(METADATA) !== false) return;
+    model.bootstraps.unfinished.ensure(request.client, () => newBootstrap(request, []));
   },
-  Metadata({ origin, requestBody, responseBody }, { bootstraps: store }) {
+  Metadata({ request, requestBody, responseBody }, { bootstraps: store }) {
     if (responseBody === null) return;
     const { clusterId } = responseBody;
-    if (clusterId) store.clustersAt.seen(origin.server, clusterId, origin);
-    if (clusterId) store.clustersOf.seen(origin.client, clusterId, origin);
-    for (const { host } of responseBody.brokers) store.lookups.advertise(host, origin);
-    if (origin.client.isBootstrapped || responseBody.brokers.length === 0) return;
-    const bootstrap = store.unfinished.ensure(origin.client, () => newBootstrap(origin, responseBody.brokers.slice(0, LISTED_ADDRESSES)));
+    if (clusterId) store.clustersAt.seen(request.server, clusterId, request);
+    if (clusterId) store.clustersOf.seen(request.client, clusterId, request);
+    for (const { host } of responseBody.brokers) store.lookups.advertise(host, request);
+    if (request.client.isBootstrapped || responseBody.brokers.length === 0) return;
+    const bootstrap = store.unfinished.ensure(request.client, () => newBootstrap(request, responseBody.brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.
     if (responseBody.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
     bootstrap.namesTopics ||= Boolean(requestBody?.topics?.length);
-    bootstrap.last = origin.last;
+    bootstrap.last = request.last;
   },
-  DescribeConfigs({ origin, responseBody }, model) {
+  DescribeConfigs({ request, responseBody }, model) {
     for (const result of responseBody?.results ?? []) {
       if (result.resourceType === BROKER && result.errorCode === 0 && /^\d+$/.test(result.resourceName))
-        model.bootstraps.brokersAt.seen(origin.server, result.resourceName, origin);
+        model.bootstraps.brokersAt.seen(request.server, result.resourceName, request);
     }
   },
 };
 
-function isRemote({ client, server }: Pick<Origin, 'client' | 'server'>): boolean {
+function isRemote({ client, server }: Pick<RequestInfo, 'client' | 'server'>): boolean {
   return !isLoopback(client.host) && client.host !== server.host;
 }
 
-function newBootstrap(origin: Origin, brokers: readonly { readonly host: string; readonly port: number }[]): Bootstrap {
+function newBootstrap(request: RequestInfo, brokers: readonly { readonly host: string; readonly port: number }[]): Bootstrap {
   const advertised = brokers.map((broker) => {
     const address = endpointOf(broker.host, broker.port);
     const host = hostOf(address);
     return { address, host, port: portOf(address), isLoopback: isLoopback(address), isName: isIP(host) === 0 };
   });
-  return { origin, advertised, isRemote: isRemote(origin), requests: 0, namesTopics: false, last: origin.last };
+  return { request, advertised, isRemote: isRemote(request), requests: 0, namesTopics: false, last: request.last };
 }

@@ -6,7 +6,6 @@ import type { ConfigWrite, TopicLayout } from '../../configs/facts.ts';
 import { maskedValue, type Synonym } from '../../configs/synonyms.ts';
 import { type ConfigEdit, isClusterDefault, ownSource } from '../../configs/values.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
@@ -19,6 +18,7 @@ import { WireMemo } from '../../protocol/decode/wire-memo.ts';
 import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
 import { isMisplaced } from '../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, configOperations, TOPIC, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import { type ExchangeHook, forwardedTo, type Handler } from './handler.ts';
 import { batchesOf } from './partitions.ts';
@@ -35,17 +35,17 @@ const NO_KEYS: readonly string[] = [];
 /** Reads DescribeConfigs responses. Identical responses are merged, unless `mayMerge` says that a query needs to distinguish them. */
 export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPosition) => boolean = () => true): Handler {
   return {
-    DescribeConfigs({ origin, requestBody, responseBody, decoded }, model) {
+    DescribeConfigs({ request, requestBody, responseBody, decoded }, model) {
       if (requestBody === null || responseBody === null || decoded.status !== 'complete') return;
       const byKeys = indexed(
         requestBody.resources.filter(({ configurationKeys }) => configurationKeys?.length),
         idOf,
       );
-      const mayExtend = (at: PacketPosition) => mayMerge(at, origin.last);
+      const mayExtend = (at: PacketPosition) => mayMerge(at, request.last);
       for (const result of responseBody.results) {
         const resource = resourceOf(result);
         if (result.errorCode !== 0) continue;
-        model.configs.setCurrentResource(resource, origin);
+        model.configs.setCurrentResource(resource, request);
         const configs = configSetOf(result, resource, decoded.response as Decoded, model.configs.sets);
         if (configs === null) continue;
         // Brokers up to 2.3 return no configs for an empty list of keys. Only the cluster-wide defaults can really be empty.
@@ -57,7 +57,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         const [asked, again] = (byKeys.size > 0 && byKeys.get(idOf(result))) || [];
         const isAbsent = (key: string) => !configs.get(key) && (resource.type === BROKER || isMisplaced(resource.type, key));
         const absentKeys = asked && !again ? (asked.configurationKeys ?? []).filter(isAbsent) : NO_KEYS;
-        model.configs.described(resource, { configs, isComplete, absentKeys }, origin, mayExtend);
+        model.configs.described(resource, { configs, isComplete, absentKeys }, request, mayExtend);
       }
     },
   };
@@ -70,42 +70,42 @@ export function writtenConfigs(): Handler {
   return {
     ...requests,
     Envelope: forwardedTo(requests),
-    metadataLog({ origin, requestBody, responseOutline, decoded }, model) {
+    metadataLog({ request, requestBody, responseOutline, decoded }, model) {
       const { response, context, exchange } = decoded;
       if (response === null || context === null || !exchange.response?.last) return;
       const clusterId = requestBody?.clusterId ?? null;
       // The metadata log is one partition of one topic.
       const partition = response.error === null ? responseOutline?.topics[0]?.partitions[0] : undefined;
       const batches = partition && batchesOf(decoded, 'response', partition);
-      if (batches?.bytes && batches.problem === null) model.configs.fetchedLog(batches, clusterId, origin);
+      if (batches?.bytes && batches.problem === null) model.configs.fetchedLog(batches, clusterId, request);
       for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
         const millis = Number(timestamp);
-        const at = { ...origin.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
-        const record = { key, value, isOfCreation, offset: origin.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
+        const at = { ...request.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
+        const record = { key, value, isOfCreation, offset: request.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
         // A starting broker fetches the TopicRecords of all topics. One matters only as the end of a topic that is known.
         if (key === null && isOfCreation && (record.offset === null || !model.configs.get(TOPIC, resource.name))) continue;
-        model.configs.setCurrentResource(resource, origin);
-        if (clusterId) model.brokers.noteClusterOf(origin.server, clusterId);
-        model.configs.logged(resource, record, clusterId, origin);
+        model.configs.setCurrentResource(resource, request);
+        if (clusterId) model.brokers.noteClusterOf(request.server, clusterId);
+        model.configs.logged(resource, record, clusterId, request);
       }
     },
   };
 }
 
-const readDeletion: ExchangeHook<'DeleteTopics'> = ({ origin, responseBody, decoded }, model) => {
+const readDeletion: ExchangeHook<'DeleteTopics'> = ({ request, responseBody, decoded }, model) => {
   for (const { name, topicId, errorCode } of responseBody?.responses ?? []) {
     if (errorCode !== 0) continue;
     const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
-    model.configs.setCurrentResource(resource, origin);
+    model.configs.setCurrentResource(resource, request);
     const asked = { validateOnly: false, resource, edits: [], created: null, layout: null, errorCode, errorMessage: null };
-    model.configs.written(writeOf(origin, decoded, model, asked));
+    model.configs.written(writeOf(request, decoded, model, asked));
   }
 };
 
 type Asked = Pick<ConfigWrite, 'validateOnly' | 'resource' | 'edits' | 'created' | 'layout' | 'errorCode' | 'errorMessage'>;
 
-function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { brokers }: Model, asked: Asked): ConfigWrite {
-  const { client, endpoint, principal, server, apiKey, first, last, responseState } = origin;
+function writeOf(request: RequestInfo, { forwarded, exchange }: DecodedExchange, { brokers }: Model, asked: Asked): ConfigWrite {
+  const { client, endpoint, principal, server, apiKey, first, last, responseState } = request;
   const { apiVersion, correlationId } = forwarded ?? exchange;
   const { validateOnly, resource, edits, created, layout, errorCode, errorMessage } = asked;
   // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
@@ -121,7 +121,7 @@ function writeOf(origin: Origin, { forwarded, exchange }: DecodedExchange, { bro
 
 /** Reads a request that writes configs. A truncated message is read as far as it was decoded. */
 function readWrite(): ExchangeHook<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'> {
-  return ({ origin, decoded }, model) => {
+  return ({ request: requestInfo, decoded }, model) => {
     const { request, response } = decoded.forwarded ?? decoded;
     if (request === null) return;
     const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(request);
@@ -134,7 +134,7 @@ function readWrite(): ExchangeHook<'AlterConfigs' | 'IncrementalAlterConfigs' | 
     for (const written of (resources ?? topics ?? []) as Written[]) {
       const resource = resourceOf(written);
       if ((written.resourceName ?? written.name) === undefined) continue;
-      model.configs.setCurrentResource(resource, origin);
+      model.configs.setCurrentResource(resource, requestInfo);
       const result = results.get(idOf(written))?.pop();
       const hasConfigs = response?.error === null && result?.configs?.length;
       const created = hasConfigs ? configSetOf(result as Result, resource, response, model.configs.sets) : null;
@@ -147,7 +147,9 @@ function readWrite(): ExchangeHook<'AlterConfigs' | 'IncrementalAlterConfigs' | 
         }));
       if (topics !== undefined) layout = layoutOf(written, result, layout);
       const [errorCode, errorMessage] = [result?.errorCode ?? null, result?.errorMessage || null];
-      model.configs.written(writeOf(origin, decoded, model, { validateOnly, resource, edits, created, layout, errorCode, errorMessage }));
+      model.configs.written(
+        writeOf(requestInfo, decoded, model, { validateOnly, resource, edits, created, layout, errorCode, errorMessage }),
+      );
     }
   };
 }

@@ -1,12 +1,12 @@
 import { utf8Text } from '../../base/wire/text.ts';
 import { clientHostOf } from '../../contract/client-identity.ts';
 import type { Software } from '../../contract/profile-row.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Call, Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { TransitTime } from '../../pipeline/tcp/connection-facts.ts';
 import { readSaslToken } from '../../protocol/decode/sasl.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import type { Clients } from '../model/clients.ts';
 import type { ReplicationLink } from '../model/confirmations.ts';
 import type { Unanswered } from '../model/connections.ts';
@@ -90,8 +90,8 @@ export class ConnectionState {
     return this.#lastProfiled;
   }
 
-  /** The origin of a request on this connection, which begins in the packet `first`. */
-  origin(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, first: PacketPosition): Origin {
+  /** Describes a request on this connection, which begins in the packet `first`. */
+  requestInfo(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, first: PacketPosition): RequestInfo {
     const last = response?.last ?? first;
     const { server, connection } = this;
     const { client: endpoint, principal = null } = connection;

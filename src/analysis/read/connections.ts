@@ -1,8 +1,8 @@
-import { elapsed } from '../../origin/instants.ts';
 import { copyPosition } from '../../pipeline/capture/packet.ts';
 import { type Call, isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../../protocol/decode/allowed-wait.ts';
 import { apiFacts, apiKeysOf, PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../request/instants.ts';
 import type { AllowedWait } from '../model/connections.ts';
 import { QUICK_MILLIS } from '../model/connections.ts';
 import type { Model } from '../model/model.ts';
@@ -47,11 +47,11 @@ export const connections: Handler = {
   },
 
   anyApi(exchange, model) {
-    const { origin, connectionState } = exchange;
+    const { request: requestInfo, connectionState } = exchange;
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
-      if (connectionState.unanswered?.origin.first.number === origin.first.number)
-        connectionState.unanswered.allowedWait = allowedWaitOf(origin.apiKey, exchange);
+      if (connectionState.unanswered?.request.first.number === requestInfo.first.number)
+        connectionState.unanswered.allowedWait = allowedWaitOf(requestInfo.apiKey, exchange);
       return;
     }
     if (connectionState.hole !== null && reason === null && !exchange.decoded.response?.error) {
@@ -59,39 +59,43 @@ export const connections: Handler = {
       connectionState.hole = null;
     }
     if (request.streamOffset < connectionState.answeredOffset && !connectionState.hasGap)
-      model.connections.overtaken.push({ origin, correlationId });
+      model.connections.overtaken.push({ request: requestInfo, correlationId });
     connectionState.answeredOffset = request.streamOffset;
     if (response.size >= LARGE_BYTES) {
       const { maxBytes = null } = (exchange.requestOutline ?? exchange.requestBody ?? {}) as { maxBytes?: number | null };
       model.connections.closeTriggers.set(connection.stream, {
         kind: 'large-response',
-        origin,
+        request: requestInfo,
         at: response.first,
         bytes: response.size,
         maxBytes,
-        isCut: origin.responseState === 'cut-short',
+        isCut: requestInfo.responseState === 'cut-short',
       });
     }
     // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding begins at one.
-    if ((origin.apiKey !== PRODUCE || exchange.decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS) {
-      model.connections.requestOfSlowResponse.set(origin.last, origin.first);
-      if (response.first !== origin.last) model.connections.requestOfSlowResponse.set(response.first, origin.first);
+    if (
+      (requestInfo.apiKey !== PRODUCE || exchange.decoded.response?.hasErrorCode) &&
+      elapsed(requestInfo.first, requestInfo.last) > QUICK_MILLIS
+    ) {
+      model.connections.requestOfSlowResponse.set(requestInfo.last, requestInfo.first);
+      if (response.first !== requestInfo.last) model.connections.requestOfSlowResponse.set(response.first, requestInfo.first);
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;
-    const { allowedMillis, needsIsr } = allowedWaitOf(origin.apiKey, exchange);
+    const { allowedMillis, needsIsr } = allowedWaitOf(requestInfo.apiKey, exchange);
     const until = response.last ?? response.first;
-    if (millis - allowedMillis >= LATE_MILLIS) model.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr, until });
+    if (millis - allowedMillis >= LATE_MILLIS)
+      model.connections.late.push({ request: requestInfo, millis: millis - allowedMillis, needsIsr, until });
   },
 
-  Produce({ origin, requestOutline, connectionState, decoded }, model) {
+  Produce({ request, requestOutline, connectionState, decoded }, model) {
     if (requestOutline?.acks !== 0) return;
     const topics = requestOutline.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
     const bytes = decoded.exchange.request.size;
     const { unacknowledgedProduces: earlier, largestUnacknowledgedBytes: earlierBytes } = connectionState;
     model.connections.closeTriggers.set(connectionState.connection.stream, {
       kind: 'acks-0',
-      origin,
+      request,
       topics,
       bytes,
       earlier,
@@ -137,18 +141,18 @@ function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWa
 
 function noteUnanswered(call: Call, connectionState: ConnectionState, model: Model): void {
   const { apiKey, apiVersion, first, reason } = call;
-  const origin = connectionState.origin(model.clients, call, first);
+  const request = connectionState.requestInfo(model.clients, call, first);
   const { offer } = model.servers.ensure(connectionState.server);
   const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
   const isUnsupported = apiVersion < min || apiVersion > max;
-  if (isUnsupported && isClosed(reason)) model.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
+  if (isUnsupported && isClosed(reason)) model.requests.unsupported.push({ request, apiVersion, outcome: 'closed' });
   const { login, answeredAt, isUnnegotiated, unanswered: before } = connectionState;
   const isExpired = login !== null && elapsed(login.at, first) >= login.lifetimeMillis;
   const isMissing = connectionState.hasNoLogin && !connectionState.isServed && !preLoginApis.has(apiKey);
   const isLifetimeUnknown =
     connectionState.usesSasl && connectionState.isServed && !connectionState.knowsLifetime && !connectionState.hasGap;
   connectionState.unanswered = {
-    origin,
+    request,
     apiVersion,
     isEndedByClose: isClosed(reason),
     answeredAt,

@@ -45,7 +45,7 @@ type AnyRequest = Partial<
 /** Errors, throttles, and the successes that end them, in responses of all APIs and sizes. */
 export const errors: Handler = {
   anyApi(exchange, model, counts = model) {
-    const { origin, decoded } = exchange;
+    const { request, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;
     // The field has one name in all APIs.
@@ -53,23 +53,23 @@ export const errors: Handler = {
     if (throttleMillis > 0) readThrottle(exchange, throttleMillis, counts);
     const hasError = firstError(response) !== NO_ENTRY;
     const mayRecover =
-      counts.errors.isFailing(origin) ||
-      (origin.apiKey === PRODUCE && counts.errors.mayRepeatSize(origin, decoded.exchange.request?.size ?? 0));
+      counts.errors.isFailing(request) ||
+      (request.apiKey === PRODUCE && counts.errors.mayRepeatSize(request, decoded.exchange.request?.size ?? 0));
     if (hasError || mayRecover) readResults(exchange, response, hasError, model, counts);
   },
 };
 
 function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, model: Model, counts: CountingStores): void {
   const { results } = mentionsOf(response);
-  const { origin, requestBody } = exchange;
+  const { request, requestBody } = exchange;
   const failed = results.filter(({ code }) => code !== 0);
   // A response can have both outcomes for one key, as DescribeLogDirs has for two directories.
   const failedKeys = new Set(failed.map(keyOf));
-  const batches = origin.apiKey === PRODUCE ? producedBatches(exchange) : null;
+  const batches = request.apiKey === PRODUCE ? producedBatches(exchange) : null;
   const group = (requestBody as AnyRequest | null)?.groupId ?? null;
   for (const result of results) {
     const [{ resource, partition }, key] = [result, keyOf(result)];
-    if (!failedKeys.has(key)) counts.errors.succeeded(origin, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
+    if (!failedKeys.has(key)) counts.errors.succeeded(request, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
   }
   if (hasError) readErrors(exchange, response, failed, batches, model, counts);
 }
@@ -78,11 +78,11 @@ function keyOf({ partition, resource }: Result) {
   return `${partition} ${resource?.name}` as const;
 }
 
-function readThrottle({ origin }: ReadExchange, millis: number, counts: CountingStores): void {
-  const { throttled } = counts.requests.ofApi(origin.apiKey);
+function readThrottle({ request }: ReadExchange, millis: number, counts: CountingStores): void {
+  const { throttled } = counts.requests.ofApi(request.apiKey);
   throttled.responses++;
   throttled.maxMs = Math.max(throttled.maxMs, millis);
-  const failure = counts.errors.failed(origin, THROTTLED, null, [], NO_DETAILS);
+  const failure = counts.errors.failed(request, THROTTLED, null, [], NO_DETAILS);
   failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
 }
 
@@ -94,24 +94,24 @@ function readErrors(
   model: Model,
   counts: CountingStores,
 ): void {
-  const { origin, decoded } = exchange;
-  const { apiKey } = origin;
+  const { request, decoded } = exchange;
+  const { apiKey } = request;
   const statistics = counts.requests.ofApi(apiKey);
   statistics.errors++;
   if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
   let isFirst = true;
   for (const alike of indexed(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
-    if (redirects.has(code) && counts === model) model.servers.redirected(origin);
+    if (redirects.has(code) && counts === model) model.servers.redirected(request);
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
-      counts.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
+      counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (isRoutineError(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
     const asked = detailsOf(exchange, code, struct !== bodyEntry(response));
     for (const same of grouped(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
       const [{ resource, struct: holder }] = same;
       const message = messageIn(response, holder);
       const partitions = same.map(({ partition }) => partition);
-      const failure = counts.errors.failed(origin, code, resource, partitions, message === null ? asked : { ...asked, message });
+      const failure = counts.errors.failed(request, code, resource, partitions, message === null ? asked : { ...asked, message });
       if (isFirst) failure.firstInResponses++;
       isFirst = false;
       for (const batch of same.flatMap((result) => batches?.get(keyOf(result)) ?? [])) counts.errors.refusedBatch(failure, batch);
@@ -120,7 +120,7 @@ function readErrors(
 }
 
 function detailsOf(
-  { origin: { apiKey }, requestBody, decoded, connectionState }: ReadExchange,
+  { request: { apiKey }, requestBody, decoded, connectionState }: ReadExchange,
   code: number,
   isOfOnePart: boolean,
 ): ErrorDetails {

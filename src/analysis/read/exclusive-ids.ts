@@ -35,25 +35,25 @@ export const exclusiveIds: Handler = {
  * coordinator refuses that, the two runs are not rivals.
  */
 function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
-  const { origin, requestBody, responseBody } = exchange;
+  const { request, requestBody, responseBody } = exchange;
   const errorCode = responseBody?.errorCode ?? 0;
-  const transaction = requestBody && fencesProducer(errorCode) ? model.transactions.namedBy(origin, requestBody) : undefined;
+  const transaction = requestBody && fencesProducer(errorCode) ? model.transactions.namedBy(request, requestBody) : undefined;
   if (requestBody?.committed && transaction?.outcome === 'committed')
-    model.exclusiveIds.repeatedCommits.set(origin, { origin, errorCode, transaction });
-  else if (transaction === undefined || transaction.client === origin.client) endsTransaction(exchange, model);
+    model.exclusiveIds.repeatedCommits.set(request, { request, errorCode, transaction });
+  else if (transaction === undefined || transaction.client === request.client) endsTransaction(exchange, model);
 }
 
 function uses<Name extends Api>(
   idOf: (requestBody: Bodies[`${Name}Request`]) => string | null | undefined,
   groupOf?: (requestBody: Bodies[`${Name}Request`]) => string,
 ): ExchangeHook<Name> {
-  return ({ origin, requestBody, responseBody, decoded }, model) => {
+  return ({ request, requestBody, responseBody, decoded }, model) => {
     const id = requestBody && idOf(requestBody);
     if (!id || responseBody === null || decoded.response === null) return;
     const used = { id, group: groupOf?.(requestBody) ?? null };
     const error = firstError(decoded.response, groupOf ? fencesMember : fencesProducer);
-    if (error !== NO_ENTRY && !groupOf && model.transactions.isRefusedAfterTimeout(origin, id)) return;
-    if (error !== NO_ENTRY) model.exclusiveIds.fenced(origin, used, auxAt(decoded.response, error));
-    else if ('errorCode' in responseBody && responseBody.errorCode === 0) model.exclusiveIds.held(origin, used);
+    if (error !== NO_ENTRY && !groupOf && model.transactions.isRefusedAfterTimeout(request, id)) return;
+    if (error !== NO_ENTRY) model.exclusiveIds.fenced(request, used, auxAt(decoded.response, error));
+    else if ('errorCode' in responseBody && responseBody.errorCode === 0) model.exclusiveIds.held(request, used);
   };
 }

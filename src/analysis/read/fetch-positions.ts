@@ -8,7 +8,7 @@ export const READ_COMMITTED = 1;
 
 /** Reads the session of a Fetch. Returns the fetcher, or null for a follower and for an incomplete exchange. */
 export function readFetcher(
-  { origin, decoded, connectionState, requestOutline, responseOutline }: ReadExchange<'Fetch'>,
+  { request, decoded, connectionState, requestOutline, responseOutline }: ReadExchange<'Fetch'>,
   { fetchers }: Model,
   isConsumer: boolean,
 ): Fetcher | null {
@@ -18,7 +18,7 @@ export function readFetcher(
   const { software } = connectionState;
   const { minBytes, maxWaitMs, sessionEpoch } = requestOutline;
   const fetcher = fetchers.began(connectionState.connection.stream, {
-    origin,
+    request,
     minBytes,
     maxWaitMs,
     isReadCommitted: requestOutline.isolationLevel === READ_COMMITTED,

@@ -26,9 +26,9 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
 export const fetches: Handler = {
   Fetch: (exchange, model, _counts, others) => readFetch(exchange, model, model, true, others),
 
-  ShareFetch({ origin, requestBody, decoded, responseOutline }, model, { traffic } = model) {
+  ShareFetch({ request, requestBody, decoded, responseOutline }, model, { traffic } = model) {
     const flowOf = (topic: string) => {
-      const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
+      const flow = traffic.requested(request, 'consumer', topic, true, latencyNanos(decoded));
       if (flow !== null) flow.shareGroup = requestBody?.groupId ?? flow.shareGroup;
       return flow;
     };
@@ -48,12 +48,12 @@ export const fetches: Handler = {
         reportProblem(decoded, 'response', partition, sent);
         // Whole batches are sent, but a member gets only the records that it acquired (KIP-932).
         const batches = { ...sent, records: Math.min(sent.records, data.acquiredRecords) };
-        traffic.fetched(flow, { origin, topic, partition, errorCode, ...NO_WATERMARKS, batches });
+        traffic.fetched(flow, { request, topic, partition, errorCode, ...NO_WATERMARKS, batches });
       }
     }
   },
 
-  ListOffsets({ origin, requestBody, responseBody }, model, counts = model) {
+  ListOffsets({ request, requestBody, responseBody }, model, counts = model) {
     if (requestBody?.replicaId !== CONSUMER || responseBody === null) return;
     const asked = new ByPartition<number>();
     for (const { name, partitions } of requestBody.topics)
@@ -62,17 +62,17 @@ export const fetches: Handler = {
     for (const { name: topic, partitions } of responseBody.topics) {
       for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
         const timestamp = errorCode === 0 ? asked.get(topic, partition) : undefined;
-        if (timestamp === EARLIEST && counts === model) model.fetchers.listedStart(origin.client, partition, offset);
-        if (timestamp === EARLIEST) counts.traffic.watermarks({ origin, topic, partition, ...NO_WATERMARKS, logStartOffset: offset });
+        if (timestamp === EARLIEST && counts === model) model.fetchers.listedStart(request.client, partition, offset);
+        if (timestamp === EARLIEST) counts.traffic.watermarks({ request, topic, partition, ...NO_WATERMARKS, logStartOffset: offset });
         if (timestamp !== LATEST) continue;
-        if (counts === model) model.groupStarts.listedEnd({ origin, topic, partition }, offset);
+        if (counts === model) model.groupStarts.listedEnd({ request, topic, partition }, offset);
         const [highWatermark, lastStableOffset] = isStable ? [-1, offset] : [offset, -1];
-        counts.traffic.watermarks({ origin, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
+        counts.traffic.watermarks({ request, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
       }
     }
   },
 
-  OffsetForLeaderEpoch({ origin, requestBody, responseBody }, model, counts = model) {
+  OffsetForLeaderEpoch({ request, requestBody, responseBody }, model, counts = model) {
     if (requestBody === null || responseBody === null || counts !== model) return;
     const { replicaId = CONSUMER } = requestBody;
     const currentEpochs = new ByPartition<number | undefined>();
@@ -84,15 +84,15 @@ export const fetches: Handler = {
         const [currentEpoch, followerEnd] = [currentEpochs.get(topic, partition) ?? -1, Number.POSITIVE_INFINITY];
         // For its current epoch, a leader returns the log end of that moment (`LeaderEpochFileCache.endOffsetFor`).
         if (epoch >= 0 && epoch === currentEpoch) continue;
-        model.losses.epochEnded({ origin, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd });
+        model.losses.epochEnded({ request, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd });
       }
     }
   },
 
-  DeleteRecords({ origin, responseBody }, model, { traffic } = model) {
+  DeleteRecords({ request, responseBody }, model, { traffic } = model) {
     for (const { name: topic, partitions } of responseBody?.topics ?? [])
       for (const { partitionIndex: partition, errorCode, lowWatermark } of partitions)
-        if (errorCode === 0) traffic.watermarks({ origin, topic, partition, ...NO_WATERMARKS, logStartOffset: lowWatermark });
+        if (errorCode === 0) traffic.watermarks({ request, topic, partition, ...NO_WATERMARKS, logStartOffset: lowWatermark });
   },
 };
 
@@ -109,7 +109,7 @@ function readFetch(
   withPositions: boolean,
   others?: PartitionHandler,
 ): void {
-  const { origin, decoded, requestOutline, responseOutline } = exchange;
+  const { request, decoded, requestOutline, responseOutline } = exchange;
   const { traffic } = counts;
   if (requestOutline === null || decoded.isOfMetadataLog) return;
   const role = roleOf(requestOutline, Boolean(decoded.request?.error));
@@ -117,19 +117,19 @@ function readFetch(
   const latency = latencyNanos(decoded);
   for (let i = 0; i < requestOutline.topics.length; i++) {
     const { topic, isId, partitions } = requestOutline.topics[i] as TopicOutline;
-    const flow = role && topic && traffic.requested(origin, role, topic, isId, latency);
+    const flow = role && topic && traffic.requested(request, role, topic, isId, latency);
     if (flow && responseOutline?.errorCode && responseOutline.topics.length === 0) traffic.failed(flow, responseOutline.errorCode);
     for (let k = 0; role !== 'follower' && k < partitions.length; k++) {
       const { partition, offset } = partitions[k] as PartitionOutline;
       if (fetcher !== null) model.fetchers.position(fetcher, topic, partition)?.requested(offset);
-      others?.requested?.({ origin, topic, isId, partition, offset }, exchange, model);
+      others?.requested?.({ request, topic, isId, partition, offset }, exchange, model);
     }
   }
   if (fetcher !== null && requestOutline.forgotten.length > 0) forgetPartitions(fetcher, requestOutline.forgotten);
   for (let i = 0; responseOutline !== null && i < responseOutline.topics.length; i++) {
     const fetched = responseOutline.topics[i] as TopicOutline;
     const { topic, isId } = fetched;
-    const flow = role && topic && traffic.requested(origin, role, topic, isId, latency);
+    const flow = role && topic && traffic.requested(request, role, topic, isId, latency);
     if (flow && lacksPartitions(fetched)) flow.uncounted++;
     for (let k = 0; k < fetched.partitions.length; k++) {
       const data = fetched.partitions[k] as PartitionOutline;
@@ -138,7 +138,7 @@ function readFetch(
       const batches = batchesOf(decoded, 'response', data);
       const position = flow && fetcher ? model.fetchers.position(fetcher, topic, partition) : null;
       const event = {
-        origin,
+        request,
         topic,
         isId,
         partition,
@@ -190,10 +190,10 @@ function readLosses(exchange: ReadExchange<'Fetch'>, { losses }: Model, data: Pa
   const { decoded, requestOutline } = exchange;
   const replicaId = requestOutline?.replicaId ?? CONSUMER;
   if (data.offset >= 0 && replicaId >= 0) {
-    const { origin, topic, partition } = event;
+    const { request, topic, partition } = event;
     const asked = followerPositions(exchange).get(topic, partition);
     const [currentEpoch, followerEnd] = [asked?.currentLeaderEpoch ?? -1, asked?.fetchOffset || Number.POSITIVE_INFINITY];
-    losses.epochEnded({ origin, topic, partition, replicaId, endOffset: data.offset, epoch: -1, currentEpoch, followerEnd });
+    losses.epochEnded({ request, topic, partition, replicaId, endOffset: data.offset, epoch: -1, currentEpoch, followerEnd });
   }
   if (event.batches.bytes > 0 && losses.fetched(log, event) && log.history && decoded.response !== null)
     losses.fetchedBatches(log.history, event, headersAt(decoded.response, data.records, Boolean(decoded.exchange.response?.omittedBytes)));

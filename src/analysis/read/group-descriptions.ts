@@ -29,7 +29,7 @@ function readSubscribers(exchange: ReadExchange<'ConsumerGroupDescribe' | 'Share
 
 /** A lag exporter describes all groups every few seconds, so the members are read only if the group's bytes have changed. */
 function readGroup(
-  { origin, decoded }: ReadExchange<DescribeApi>,
+  { request, decoded }: ReadExchange<DescribeApi>,
   { groupDescriptions: descriptions }: Model,
   group: Described<DescribeApi>,
   readMembers: () => DescribedMember[],
@@ -37,9 +37,9 @@ function readGroup(
   if (group.errorCode !== 0 || decoded.response === null) return;
   const { groupId } = group;
   const checksum = checksumOf(decoded.response, entryOf(group));
-  const known = descriptions.of(groupId, origin.server);
-  if (known?.checksum === checksum) known.confirmed = origin.last;
-  else descriptions.described({ groupId, state: group.groupState, members: readMembers(), origin, confirmed: origin.last, checksum });
+  const known = descriptions.of(groupId, request.server);
+  if (known?.checksum === checksum) known.confirmed = request.last;
+  else descriptions.described({ groupId, state: group.groupState, members: readMembers(), request, confirmed: request.last, checksum });
 }
 
 function checksumOf({ bytes, origin, tape }: Decoded, entry: number): number {
@@ -74,18 +74,18 @@ function subscribers({ members }: Described<'ConsumerGroupDescribe' | 'ShareGrou
 }
 
 /** All members of a Streams group read the sources of its topology. */
-function streamsMembers({ origin }: ReadExchange<DescribeApi>, model: Model, group: Described<'StreamsGroupDescribe'>): DescribedMember[] {
+function streamsMembers({ request }: ReadExchange<DescribeApi>, model: Model, group: Described<'StreamsGroupDescribe'>): DescribedMember[] {
   const { groupId } = group;
   const { topologies } = model.groups;
   const topology = group.topology?.subtopologies?.map(subtopologyOf);
   // Only heartbeats have the patterns of a topology.
-  const hasPatterns = topologies.get(origin.server, groupId)?.some(({ patterns }) => patterns.length > 0);
-  if (topology && !hasPatterns) topologies.set(origin.server, groupId, topology);
+  const hasPatterns = topologies.get(request.server, groupId)?.some(({ patterns }) => patterns.length > 0);
+  if (topology && !hasPatterns) topologies.set(request.server, groupId, topology);
   const topics = topology?.flatMap(({ sources }) => sources);
   return group.members.map((member) => ({
     ...identityOf(member, member.instanceId),
     topics,
-    assignment: partitionsOfTasks(model, origin, groupId, member.assignment.activeTasks),
+    assignment: partitionsOfTasks(model, request, groupId, member.assignment.activeTasks),
   }));
 }
 

@@ -1,7 +1,7 @@
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import { ConsumerProtocol } from '../../protocol/decode/records/internal-records.ts';
 import { viewOf } from '../../protocol/decode/views.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
@@ -21,29 +21,30 @@ export const groupMembers: Handler = {
   JoinGroup: readJoin,
   SyncGroup: readSync,
   Heartbeat: classicMember,
-  LeaveGroup({ origin, requestBody, responseBody }, { groups }) {
+  LeaveGroup({ request, requestBody, responseBody }, { groups }) {
     if (requestBody === null || responseBody?.errorCode) return;
     const unknown = new Set(responseBody?.members?.flatMap(({ memberId, errorCode }) => (removalErrors.has(errorCode) ? memberId : [])));
     for (const { memberId, reason } of requestBody.members ?? [{ memberId: requestBody.memberId, reason: null }])
-      if (memberId) groups.ended(groups.seen(origin, requestBody.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
+      if (memberId)
+        groups.ended(groups.seen(request, requestBody.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
   },
-  OffsetCommit({ origin, requestBody, responseBody }, { groups }) {
+  OffsetCommit({ request, requestBody, responseBody }, { groups }) {
     if (!requestBody?.memberId) return;
-    const member = groups.seen(origin, requestBody.groupId, requestBody.memberId, requestBody.generationIdOrMemberEpoch ?? 0);
+    const member = groups.seen(request, requestBody.groupId, requestBody.memberId, requestBody.generationIdOrMemberEpoch ?? 0);
     for (const each of requestBody.topics) groups.consumes(member, topicOf(each));
     readResult(groups, member, responseBody?.topics[0]?.partitions[0]?.errorCode);
   },
   OffsetFetch(exchange, { groups, groupStarts, topics }) {
-    for (const { origin, group, topic, partition, offset } of fetchedOffsets(exchange))
-      if (offset < 0 && groups.isMember(origin.client, group, origin.server))
-        groupStarts.uncommitted({ origin, topic: topics.name(topic), partition });
+    for (const { request, group, topic, partition, offset } of fetchedOffsets(exchange))
+      if (offset < 0 && groups.isMember(request.client, group, request.server))
+        groupStarts.uncommitted({ request, topic: topics.name(topic), partition });
   },
   closed: ({ client }, closing, { server }, { groups }) => groups.closed(client, server, closing),
   ...heartbeats,
 };
 
 function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void {
-  const { origin, requestBody, responseBody } = exchange;
+  const { request, requestBody, responseBody } = exchange;
   // A new member gets its id with success, or with MEMBER_ID_REQUIRED (KIP-394).
   const memberId = requestBody?.memberId || responseBody?.memberId;
   if (requestBody === null || !memberId) return;
@@ -51,14 +52,14 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void 
   const generation = responseBody?.errorCode === 0 ? responseBody.generationId : 0;
   const isStable = joinsStableGroup(exchange, groups);
   const previous =
-    requestBody.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(origin, groupId, groupInstanceId) : undefined;
+    requestBody.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(request, groupId, groupInstanceId) : undefined;
   const isReplacement =
-    previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
-  if (isReplacement) groups.replaced(previous, origin, memberId);
+    previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, request, generation));
+  if (isReplacement) groups.replaced(previous, request, memberId);
   const startsMembership = requestBody.memberId === '' && !isReplacement && !isStable;
-  const known = groups.member(groupId, memberId, origin.server);
+  const known = groups.member(groupId, memberId, request.server);
   const isNew = startsMembership || (known?.isNew && known.generation === 0);
-  const member = groups.seen(origin, groupId, memberId, generation, startsMembership);
+  const member = groups.seen(request, groupId, memberId, generation, startsMembership);
   member.protocol = 'classic';
   member.sessionTimeoutMillis = requestBody.sessionTimeoutMs;
   member.pollIntervalMillis = requestBody.rebalanceTimeoutMs ?? requestBody.sessionTimeoutMs;
@@ -74,22 +75,22 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void 
   const own = {
     member,
     isNew,
-    join: origin,
+    join: request,
     topics,
     assignors: requestBody.protocols.map(({ name }) => name),
     reason: requestBody.reason || undefined,
   };
-  if (origin.responseState === 'in-flight') participants.learned(origin, member.groupId, PENDING, memberId, own);
+  if (request.responseState === 'in-flight') participants.learned(request, member.groupId, PENDING, memberId, own);
   if (responseBody?.errorCode !== 0) return;
   // Without a leader the coordinator uses an assignor of its own, and only repeats the name that the member offered.
   const chosen = { leaderId: responseBody.leader, assignor: (responseBody.leader && responseBody.protocolName) || undefined };
   if (isStable) {
-    if (!participants.of(member)) participants.learned(origin, member.groupId, generation, memberId, { ...own, isWithoutRebalance: true });
+    if (!participants.of(member)) participants.learned(request, member.groupId, generation, memberId, { ...own, isWithoutRebalance: true });
     return;
   }
-  participants.learned(origin, member.groupId, generation, memberId, { ...own, ...chosen });
+  participants.learned(request, member.groupId, generation, memberId, { ...own, ...chosen });
   for (const each of responseBody.members)
-    participants.learned(origin, member.groupId, generation, each.memberId, { ...chosen, topics: topicsIn(each.metadata) });
+    participants.learned(request, member.groupId, generation, each.memberId, { ...chosen, topics: topicsIn(each.metadata) });
 }
 
 /**
@@ -97,29 +98,29 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void 
  * and for a follower that repeats its JoinGroup. From version 9 a static leader is told to skip the assignment (KIP-814); before
  * that, the response names its former member id as the leader (`GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin`).
  */
-function joinsStableGroup({ origin, requestBody, responseBody }: ReadExchange<'JoinGroup'>, groups: Groups): boolean {
+function joinsStableGroup({ request, requestBody, responseBody }: ReadExchange<'JoinGroup'>, groups: Groups): boolean {
   if (requestBody === null || responseBody?.errorCode !== 0) return false;
   if (responseBody.leader === responseBody.memberId) return responseBody.skipAssignment === true;
   const mayBeRestart = requestBody.memberId === '' && Boolean(requestBody.groupInstanceId);
   // A consumer group has no leader, and each member reaches an epoch in its own time (`classicGroupJoinToConsumerGroup`).
   if (responseBody.leader === '' && !mayBeRestart)
-    return groups.member(requestBody.groupId, responseBody.memberId, origin.server)?.generation === responseBody.generationId;
-  const isQuickRestart = mayBeRestart && elapsed(origin.first, origin.last) < AT_ONCE_MILLIS;
-  return groups.hadGeneration(origin, requestBody.groupId, responseBody.generationId) ?? isQuickRestart;
+    return groups.member(requestBody.groupId, responseBody.memberId, request.server)?.generation === responseBody.generationId;
+  const isQuickRestart = mayBeRestart && elapsed(request.first, request.last) < AT_ONCE_MILLIS;
+  return groups.hadGeneration(request, requestBody.groupId, responseBody.generationId) ?? isQuickRestart;
 }
 
 /** Whether a static member that restarts during a rebalance is still in its group, and was in the previous generation. */
-function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member, join: Origin, nextGeneration: number): boolean {
+function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member, join: RequestInfo, nextGeneration: number): boolean {
   return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
 }
 
 function readSync(exchange: ReadExchange<'SyncGroup'>, model: Model): void {
-  const { origin, requestBody, responseBody } = exchange;
+  const { request, requestBody, responseBody } = exchange;
   const { groups } = model;
   const member = classicMember(exchange, model);
   if (member === null || requestBody === null) return;
-  const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, requestBody.generationId);
-  learned(member.id, { member, sync: origin });
+  const learned = groups.participants.learned.bind(groups.participants, request, member.groupId, requestBody.generationId);
+  learned(member.id, { member, sync: request });
   // Before version 5 only JoinGroup has the protocol type.
   const joined = groups.participants.of(member);
   const isConsumer = (requestBody.protocolType ?? 'consumer') === 'consumer' && (!joined?.join || joined.topics !== undefined);
@@ -136,11 +137,11 @@ export function assignmentIn(bytes: Buffer): Assignment | undefined {
   return topics?.map(({ topic, partitions }) => ({ topic, partitions: partitions.slice() }));
 }
 
-function classicMember({ origin, requestBody, responseBody }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Model): Member | null {
+function classicMember({ request, requestBody, responseBody }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Model): Member | null {
   // When librdkafka notices that its session has timed out, it clears its member id, and may still send one Heartbeat.
-  const memberId = requestBody && (requestBody.memberId || groups.memberOn(origin, requestBody.groupId, requestBody.generationId)?.id);
+  const memberId = requestBody && (requestBody.memberId || groups.memberOn(request, requestBody.groupId, requestBody.generationId)?.id);
   if (!requestBody || !memberId) return null;
-  const member = groups.seen(origin, requestBody.groupId, memberId, requestBody.generationId);
+  const member = groups.seen(request, requestBody.groupId, memberId, requestBody.generationId);
   member.protocol = 'classic';
   readResult(groups, member, responseBody?.errorCode, requestBody.groupInstanceId);
   return member;

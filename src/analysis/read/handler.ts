@@ -1,7 +1,6 @@
 import { utf8Text } from '../../base/wire/text.ts';
 import { addressOf } from '../../contract/address.ts';
 import type { NotKafkaRow } from '../../contract/rows.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, Frame, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
@@ -11,6 +10,7 @@ import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Outline, outlineOf } from '../../protocol/decode/outline.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../protocol/schema/api-keys.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import type { ConnectionState } from './connection-state.ts';
@@ -19,10 +19,10 @@ import type { FetchedPartition, ProducedPartition, RequestedPartition } from './
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
-/** An exchange as a handler gets it. It is valid only during the call; only `origin` may be kept. */
+/** An exchange as a handler gets it. It is valid only during the call; only `request` may be kept. */
 export class ReadExchange<Name extends Api = Api> {
   // Only declared: field initializers would cost a call for each exchange.
-  declare readonly origin: Origin;
+  declare readonly request: RequestInfo;
   declare readonly decoded: DecodedExchange;
   declare readonly connectionState: ConnectionState;
   /** Set for Produce, Fetch and ShareFetch, even if the message is truncated; otherwise null. */
@@ -30,10 +30,10 @@ export class ReadExchange<Name extends Api = Api> {
   declare readonly responseOutline: Outline | null;
   declare private readonly messages: Messages;
 
-  constructor(origin: Origin, decoded: DecodedExchange, connectionState: ConnectionState, messages: Messages = decoded) {
-    const { apiKey } = origin;
+  constructor(request: RequestInfo, decoded: DecodedExchange, connectionState: ConnectionState, messages: Messages = decoded) {
+    const { apiKey } = request;
     const hasOutlines = apiKey === FETCH || apiKey === PRODUCE || apiKey === SHARE_FETCH;
-    this.origin = origin;
+    this.request = request;
     this.decoded = decoded;
     this.connectionState = connectionState;
     this.requestOutline = hasOutlines && messages.request !== null ? outlineOf(messages.request) : null;
@@ -125,13 +125,13 @@ export function hookOf(handler: Handler, apiKey: number): ExchangeHook | undefin
 
 /** Lets a handler read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
 export function forwardedTo(handler: Handler): ExchangeHook<'Envelope'> {
-  return ({ origin, decoded, connectionState }, model) => {
+  return ({ request, decoded, connectionState }, model) => {
     const { forwarded } = decoded;
     const hook = forwarded && hookOf(handler, forwarded.apiKey);
     if (!hook) return;
     const { apiKey, clientId, clientAddress, principal } = forwarded;
-    const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
-    const client = model.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
-    hook(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, connectionState, forwarded), model);
+    const endpoint = clientAddress === null ? request.endpoint : addressOf(clientAddress);
+    const client = model.clients.of(clientId && utf8Text(clientId), clientAddress === null ? request.client.host : endpoint);
+    hook(new ReadExchange({ ...request, client, endpoint, principal, apiKey }, decoded, connectionState, forwarded), model);
   };
 }

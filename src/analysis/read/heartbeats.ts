@@ -1,8 +1,8 @@
 import { sumOf } from '../../base/collections.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { codeName, streamsStatuses } from '../../protocol/schema/enums.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
@@ -38,21 +38,21 @@ interface Changes {
 
 /** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. Returns null unless it is in the group afterwards. */
 function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['protocol'], changes: Changes): Member | null {
-  const { origin, requestBody, responseBody } = exchange;
+  const { request, requestBody, responseBody } = exchange;
   const memberId = requestBody?.memberId || responseBody?.memberId;
   if (requestBody === null || !memberId) return null;
   const { groupId, memberEpoch } = requestBody;
   const nextEpoch = responseBody?.errorCode === 0 ? responseBody.memberEpoch : memberEpoch;
   if (nextEpoch === 0 && memberEpoch === 0) return null;
   const { instanceId = null, rebalanceTimeoutMs = -1 } = 'instanceId' in requestBody ? requestBody : {};
-  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(origin, groupId, instanceId) : undefined;
+  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(request, groupId, instanceId) : undefined;
   // A new member raises the group's epoch; a static member that rejoins doesn't.
-  const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
-  if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
+  const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(request, groupId, nextEpoch) === true;
+  if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, request, memberId);
   // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
   // partitions (`GroupMetadataManager.canComputeNextTargetAssignment`).
-  const isDeferred = memberEpoch === 0 && !isWithoutRebalance && !changes.givenCount && groups.isEarlierEpoch(origin, groupId, nextEpoch);
-  const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
+  const isDeferred = memberEpoch === 0 && !isWithoutRebalance && !changes.givenCount && groups.isEarlierEpoch(request, groupId, nextEpoch);
+  const member = groups.seen(request, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
   member.protocol = protocol;
   readResult(groups, member, responseBody?.errorCode, instanceId);
   if (memberEpoch < 0 && !responseBody?.errorCode) groups.ended(member, 'left');
@@ -62,14 +62,14 @@ function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['pr
     member.hasStatedTimeouts = true;
   }
   if (responseBody?.errorCode === 0) member.heartbeatIntervalMillis = responseBody.heartbeatIntervalMs;
-  readChanges(groups, member, { origin, memberEpoch, isWithoutRebalance, isDeferred }, changes);
+  readChanges(groups, member, { request, memberEpoch, isWithoutRebalance, isDeferred }, changes);
   return member;
 }
 
 function readChanges(
   groups: Groups,
   member: Member,
-  { origin, memberEpoch, ...joining }: { origin: Origin; memberEpoch: number; isWithoutRebalance: boolean; isDeferred: boolean },
+  { request, memberEpoch, ...joining }: { request: RequestInfo; memberEpoch: number; isWithoutRebalance: boolean; isDeferred: boolean },
   { subscribed, owned, given, givenCount }: Changes,
 ): void {
   const { participants, resubscriptions } = groups;
@@ -79,15 +79,15 @@ function readChanges(
   const isNextEpoch = member.generation > memberEpoch;
   if (givenCount === undefined && !isNextEpoch) return;
   const before = participants.of({ ...member, generation: memberEpoch });
-  const learned = participants.learned.bind(participants, origin, member.groupId, member.generation, member.id);
+  const learned = participants.learned.bind(participants, request, member.groupId, member.generation, member.id);
   if (isNextEpoch) {
     const { topics, pattern, assignors } = { ...before, ...resubscriptions.get(member) };
     learned({
       member,
       isNew: memberEpoch === 0 || before?.isDeferred === true,
       ...joining,
-      join: { ...origin, first: (before?.isDeferred ? member.origin : (revocation ?? origin)).first },
-      revocationMillis: revocation ? elapsed(revocation.last, origin.first) : undefined,
+      join: { ...request, first: (before?.isDeferred ? member.request : (revocation ?? request)).first },
+      revocationMillis: revocation ? elapsed(revocation.last, request.first) : undefined,
       // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
       topics: pattern && topics?.length === 0 ? undefined : topics,
       pattern: pattern || undefined,
@@ -96,7 +96,7 @@ function readChanges(
     });
     resubscriptions.delete(member);
     member.revocation = null;
-  } else if (givenCount !== undefined && givenCount < (member.assignment?.partitions ?? 0)) member.revocation = origin;
+  } else if (givenCount !== undefined && givenCount < (member.assignment?.partitions ?? 0)) member.revocation = request;
   // Partitions that other members have released are assigned without a new epoch.
   else if (before !== undefined && revocation === null) learned({ assignment: given });
   if (givenCount !== undefined) groups.assigned(member, given ?? [], givenCount);
@@ -122,17 +122,17 @@ function consumerHeartbeat(
 }
 
 function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, model: Model): void {
-  const { origin, requestBody, responseBody } = exchange;
+  const { request, requestBody, responseBody } = exchange;
   const { groups } = model;
   if (requestBody === null) return;
   const isAccepted = responseBody?.errorCode === 0;
   const sent = isAccepted ? requestBody.topology?.subtopologies.map(subtopologyOf) : undefined;
-  if (sent) groups.topologies.set(origin.server, requestBody.groupId, sent);
+  if (sent) groups.topologies.set(request.server, requestBody.groupId, sent);
   const pattern = sent?.flatMap(({ patterns }) => patterns).join('|');
   const tasks = isAccepted ? responseBody.activeTasks : null;
   const member = readHeartbeat(exchange, groups, 'streams', {
     subscribed: sent ? { topics: sent.flatMap(({ sources }) => sources), pattern } : {},
-    given: tasks ? partitionsOfTasks(model, origin, requestBody.groupId, tasks) : undefined,
+    given: tasks ? partitionsOfTasks(model, request, requestBody.groupId, tasks) : undefined,
     givenCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,
   });
   // The coordinator repeats a status in each response for as long as it holds.
@@ -158,7 +158,7 @@ export function subtopologyOf(
 /** The partitions that tasks read; undefined if the capture doesn't show all their topics. */
 export function partitionsOfTasks(
   { groups, topics }: Model,
-  { server }: Origin,
+  { server }: RequestInfo,
   groupId: string,
   tasks: readonly { subtopologyId: string; partitions: number[] }[],
 ): Assignment | undefined {

@@ -38,7 +38,7 @@ export class Hooks {
   exchange(exchange: ReadExchange): void {
     const wellFormed = withoutMalformed(exchange);
     if (exchange.decoded.isOfMetadataLog) for (const hook of this.#metadataLog) hook(wellFormed, this.#model);
-    const hooks = this.#hooksByKey[exchange.origin.apiKey];
+    const hooks = this.#hooksByKey[exchange.request.apiKey];
     if (hooks === undefined) return;
     for (let i = 0; i < hooks.length; i++) {
       const hook = hooks[i] as ExchangeHook;
@@ -82,9 +82,9 @@ function hooksByApi(handlers: readonly Handler[]): Map<number, ExchangeHook[]> {
  * those bytes, and act on the same fields (`RequestContext.parseRequest`).
  */
 function withoutMalformed(exchange: ReadExchange): ReadExchange {
-  const { origin, decoded, connectionState } = exchange;
+  const { request: requestInfo, decoded, connectionState } = exchange;
   const request = decoded.request?.error && isMalformed(decoded.request, decoded.exchange.request) ? null : decoded.request;
   const response = isMalformed(decoded.response, decoded.exchange.response) ? null : decoded.response;
   if (request === decoded.request && response === decoded.response) return exchange;
-  return new ReadExchange(origin, { ...decoded, request, response }, connectionState);
+  return new ReadExchange(requestInfo, { ...decoded, request, response }, connectionState);
 }

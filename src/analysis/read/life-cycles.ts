@@ -5,13 +5,13 @@ import type { Handler, ReadExchange } from './handler.ts';
 /** When each client connects, sends requests and disconnects. This handler creates the profiles, which `profileDetails` fills in. */
 export const lifeCycles = {
   anyApi(exchange, model) {
-    const { origin, connectionState } = exchange;
-    const connection = connectionState.profiledOf(origin.client) ?? addConnection(exchange, model);
-    connection?.profile.lifeCycle.requested(origin);
+    const { request, connectionState } = exchange;
+    const connection = connectionState.profiledOf(request.client) ?? addConnection(exchange, model);
+    connection?.profile.lifeCycle.requested(request);
   },
 
-  LeaveGroup({ origin, requestBody, responseBody, connectionState }) {
-    if (requestBody === null || responseBody?.errorCode) connectionState.profiledOf(origin.client)?.profile.lifeCycle.mayHaveLeft();
+  LeaveGroup({ request, requestBody, responseBody, connectionState }) {
+    if (requestBody === null || responseBody?.errorCode) connectionState.profiledOf(request.client)?.profile.lifeCycle.mayHaveLeft();
   },
 
   gap({ profiled }) {
@@ -24,11 +24,11 @@ export const lifeCycles = {
 } satisfies Handler;
 
 /** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
-function addConnection({ origin, connectionState }: ReadExchange, model: Model): ProfiledConnection | null {
-  const connection = model.profiles.connected(origin, connectionState.connection);
+function addConnection({ request, connectionState }: ReadExchange, model: Model): ProfiledConnection | null {
+  const connection = model.profiles.connected(request, connectionState.connection);
   if (connection === null) return null;
   const [earlier] = connectionState.profiled.values();
   if (earlier !== undefined) earlier.profile.sharesConnections = true;
-  connectionState.profiled.set(origin.client, connection);
+  connectionState.profiled.set(request.client, connection);
   return connection;
 }

@@ -7,10 +7,10 @@
 // | It calls a replica offline if that lacks the listener.    | All that have offline replicas.                                    |
 // | It omits the replicas that are down or lack the listener. | Metadata 0, with REPLICA_NOT_AVAILABLE if the leader is available. |
 
-import type { Origin } from '../../origin/origin.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { METADATA } from '../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { PartitionState } from '../model/topics.ts';
 
 const [LISTENER_NOT_FOUND, REPLICA_NOT_AVAILABLE] = errorCodesOf('LISTENER_NOT_FOUND', 'REPLICA_NOT_AVAILABLE');
@@ -18,7 +18,7 @@ const [LISTENER_NOT_FOUND, REPLICA_NOT_AVAILABLE] = errorCodesOf('LISTENER_NOT_F
 const LISTENER_ERROR_VERSION = 6;
 
 /** A response to Metadata or DescribeTopicPartitions. */
-export interface Listing extends Pick<Origin, 'apiKey' | 'server' | 'last'> {
+export interface Listing extends Pick<RequestInfo, 'apiKey' | 'server' | 'last'> {
   readonly apiVersion: number;
   /** The brokers that are known to have the client's listener. Null if the response lists no brokers. */
   readonly withListener: ReadonlySet<number> | null;

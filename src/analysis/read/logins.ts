@@ -11,9 +11,9 @@ export const logins: Handler = {
   SaslHandshake({ decoded: { request, response }, connectionState }) {
     if (request !== null) connectionState.handshake(handshakeMechanism(request, response));
   },
-  SaslAuthenticate({ origin, responseBody, connectionState }) {
+  SaslAuthenticate({ request, responseBody, connectionState }) {
     const lifetimeMillis = responseBody?.sessionLifetimeMs ?? 0;
-    if (responseBody?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
+    if (responseBody?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: request.last, lifetimeMillis } : null;
     connectionState.usesSasl = true;
     connectionState.knowsLifetime ||= responseBody?.sessionLifetimeMs !== undefined;
   },
@@ -23,12 +23,12 @@ export const logins: Handler = {
  * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the handler of errors.
  */
 export const loginOutcomes: Handler = {
-  SaslAuthenticate({ origin, requestBody, responseBody, decoded, connectionState }, model) {
+  SaslAuthenticate({ request, requestBody, responseBody, decoded, connectionState }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
     const repeated = requestBody && scramNonce(mechanism, requestBody.authBytes);
     connectionState.hasOtherNonce = repeated !== null && connectionState.scramNonce !== null && repeated !== connectionState.scramNonce;
     connectionState.scramNonce = responseBody && scramNonce(mechanism, responseBody.authBytes);
     if (responseBody?.errorCode === 0 && isLastToken(mechanism, responseBody.authBytes))
-      model.logins.accepted(origin, user, mechanism, connectionState.software);
+      model.logins.accepted(request, user, mechanism, connectionState.software);
   },
 };

@@ -63,16 +63,16 @@ export class Matcher {
 
   /** Call this after the model has read the exchange. */
   countExchange(exchange: ReadExchange, isChosen: boolean): void {
-    const { decoded, origin, connectionState } = exchange;
+    const { decoded, request, connectionState } = exchange;
     const filter = this.#filter;
-    if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(origin.first, null)) this.#offsets.exchange(exchange);
+    if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(request.first, null)) this.#offsets.exchange(exchange);
     if (!isChosen || filter === null) return;
     this.#volumes.exchange(exchange);
     if (filter !== this.#scope.exchanges && filter.apply(decoded) === null) return;
     if (!filter.isHeadOnly) this.#count(callOf(decoded.exchange), connectionState);
     this.#requests.exchange(exchange);
     if (filter.choosesRows && exchange.requestOutline === null)
-      this.#scope.matches.namingPackets.add(origin.first).add(decoded.exchange.response?.first ?? origin.first);
+      this.#scope.matches.namingPackets.add(request.first).add(decoded.exchange.response?.first ?? request.first);
     if (!filter.isTimeOnly) this.#noteResources(exchange);
   }
 
@@ -95,7 +95,7 @@ export class Matcher {
    * Records the topics and groups that the request names, or that a Produce or Fetch response names. Other responses don't count: a client
    * that lists all topics isn't using them.
    */
-  #noteResources({ origin, decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
+  #noteResources({ request: requestInfo, decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
     const { topics, groups } = this.#scope.matches;
     if (requestOutline !== null) {
       for (const { topic } of requestOutline.topics) topics.ensure(topic, present);
@@ -103,7 +103,7 @@ export class Matcher {
     } else if (request !== null) {
       for (const { type, name } of namedResources(request, context)) {
         if (type === TOPIC) topics.ensure(name, present);
-        else if (type === GROUP) groups.ensure(origin.server, name, () => name);
+        else if (type === GROUP) groups.ensure(requestInfo.server, name, () => name);
       }
     }
   }

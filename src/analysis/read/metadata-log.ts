@@ -1,6 +1,6 @@
-import type { Origin } from '../../origin/origin.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import { sightingOf } from '../model/topic-ids.ts';
 import type { Handler } from './handler.ts';
@@ -13,29 +13,29 @@ const IN_CONTROLLED_SHUTDOWN = 1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
 export const metadataLog: Handler = {
-  metadataLog({ origin, requestBody, responseOutline, decoded }, model) {
+  metadataLog({ request, requestBody, responseOutline, decoded }, model) {
     if (responseOutline === null || decoded.response === null || decoded.response.error !== null) return;
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).
     const clusterId = requestBody?.clusterId ?? null;
-    if (clusterId !== null && responseOutline.errorCode === 0) model.brokers.noteClusterOf(origin.server, clusterId);
+    if (clusterId !== null && responseOutline.errorCode === 0) model.brokers.noteClusterOf(request.server, clusterId);
     // The metadata log is one partition of one topic.
     const partition = responseOutline.topics[0]?.partitions[0];
     if (partition === undefined) return;
     const { logOffsets } = model.topics;
     // Every broker fetches every record, so most responses have nothing new.
-    const isNew = (offset: number) => offset > (logOffsets.get(origin.server, 'latest') ?? -1);
+    const isNew = (offset: number) => offset > (logOffsets.get(request.server, 'latest') ?? -1);
     if (!isNew(batchesOf(decoded, 'response', partition).nextOffset - 1)) return;
     for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
-      const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
+      const isFresh = Math.abs(request.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
       if (!isFresh || !isNew(Number(record.offset)) || !meaning.value?.data) continue;
-      logOffsets.set(origin.server, 'latest', Number(record.offset));
-      readRecord(meaning.value.data, origin, model);
+      logOffsets.set(request.server, 'latest', Number(record.offset));
+      readRecord(meaning.value.data, request, model);
     }
   },
 };
 
-function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }: Model): void {
-  const { server, last: at } = origin;
+function readRecord(data: Decoded, request: RequestInfo, { topics, servers, brokers }: Model): void {
+  const { server, last: at } = request;
   const as = <Name extends keyof Bodies>(name: Name) => (data.plan.name === name ? viewOf<Name>(data) : null);
   const [registered, changed] = [as('RegisterBrokerRecord'), as('BrokerRegistrationChangeRecord')];
   if (registered) {
@@ -46,7 +46,7 @@ function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }:
   if (changed?.inControlledShutdown === IN_CONTROLLED_SHUTDOWN)
     servers.announcements.push({ kind: 'shutdown', nodeId: changed.brokerId, server, at });
   const created = as('TopicRecord');
-  if (created) topics.named(created.topicId, created.name, sightingOf(origin));
+  if (created) topics.named(created.topicId, created.name, sightingOf(request));
   const change = as('PartitionRecord') ?? as('PartitionChangeRecord');
   if (change === null) return;
   // A change has only the fields that changed, and the leader epoch grows with each new leader (`PartitionRegistration.merge`).
@@ -56,5 +56,5 @@ function readRecord(data: Decoded, origin: Origin, { topics, servers, brokers }:
   const leaderEpoch = as('PartitionRecord')?.leaderEpoch ?? nextEpoch;
   if (leader !== undefined && isr !== undefined)
     topics.noteState(change.topicId, change.partitionId, { leader, leaderEpoch, isr, replicas, since: at, server }, 'controller');
-  else if (leader !== undefined) topics.noteLeader(change.topicId, change.partitionId, origin, leader, leaderEpoch);
+  else if (leader !== undefined) topics.noteLeader(change.topicId, change.partitionId, request, leader, leaderEpoch);
 }

@@ -105,8 +105,8 @@ export class ModelBuilder implements TrafficObserver {
     decoded.context?.topics.shareWith(this.#model.topics);
     const { connection, request } = decoded.exchange;
     const connectionState = this.#connectionStates.of(connection);
-    const origin = connectionState.origin(this.#model.clients, decoded.exchange, request.first);
-    const exchange = new ReadExchange(origin, decoded, connectionState);
+    const requestInfo = connectionState.requestInfo(this.#model.clients, decoded.exchange, request.first);
+    const exchange = new ReadExchange(requestInfo, decoded, connectionState);
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
     this.#matcher?.countExchange(exchange, isChosen);
@@ -119,8 +119,8 @@ export class ModelBuilder implements TrafficObserver {
   forwardedVersions(decoded: DecodedExchange): void {
     const { connection, request } = decoded.exchange;
     const connectionState = this.#connectionStates.of(connection);
-    const origin = connectionState.origin(this.#model.clients, decoded.exchange, request.first);
-    if (this.#handlers.includes(offers)) offers.ApiVersions?.(new ReadExchange(origin, decoded, connectionState), this.#model);
+    const requestInfo = connectionState.requestInfo(this.#model.clients, decoded.exchange, request.first);
+    if (this.#handlers.includes(offers)) offers.ApiVersions?.(new ReadExchange(requestInfo, decoded, connectionState), this.#model);
   }
 
   gap(connection: KafkaConnection): void {

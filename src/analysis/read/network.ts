@@ -1,5 +1,5 @@
-import { elapsed } from '../../origin/instants.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../request/instants.ts';
 import type { Handler } from './handler.ts';
 
 /** Less than any delayed ACK or retransmission timeout. */
@@ -10,7 +10,7 @@ export const pathUses: Handler = {
   requestFinished(call, connectionState, { network, clients, connections }) {
     const { connection, apiKey, first, response } = call;
     if (connectionState.use === null) {
-      connectionState.use = network.opened(connection.stream, connectionState.origin(clients, call, first));
+      connectionState.use = network.opened(connection.stream, connectionState.requestInfo(clients, call, first));
       connectionState.transitTime = connections.watched.transitTime(connection.client, connection.server);
     }
     const { use } = connectionState;
@@ -18,7 +18,7 @@ export const pathUses: Handler = {
     use.produces++;
     const millis = elapsed(first, response?.last ?? response?.first ?? first);
     if (millis >= SLOW_MILLIS && use.path.isAmongSlowest(millis))
-      use.path.addSlowProduce(connectionState.origin(clients, call, first), millis);
+      use.path.addSlowProduce(connectionState.requestInfo(clients, call, first), millis);
   },
 
   tls({ stream, alert }, { network }) {

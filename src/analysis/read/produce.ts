@@ -33,17 +33,17 @@ export function readProduce(
   counts: CountingStores = model,
   others?: PartitionHandler,
 ): void {
-  const { origin, decoded, connectionState, requestOutline, responseOutline } = exchange;
+  const { request, decoded, connectionState, requestOutline, responseOutline } = exchange;
   const { topics, transactions } = model;
   const { traffic, errors } = counts;
   if (requestOutline === null || requestOutline.acks === null) return;
   const { acks, transactionalId } = requestOutline;
   const results = responseOutline && resultsOf(responseOutline);
-  const connection = withVolumes && counts === model ? model.losses.requested(connectionState.connection, origin) : null;
+  const connection = withVolumes && counts === model ? model.losses.requested(connectionState.connection, request) : null;
   for (let i = 0; i < requestOutline.topics.length; i++) {
     const sent = requestOutline.topics[i] as TopicOutline;
     const { topic, isId } = sent;
-    const flow = topic && traffic.requested(origin, 'producer', topic, isId, latencyNanos(decoded));
+    const flow = topic && traffic.requested(request, 'producer', topic, isId, latencyNanos(decoded));
     if (!flow) continue;
     if (lacksPartitions(sent)) flow.uncounted++;
     for (let k = 0; k < sent.partitions.length; k++) {
@@ -55,10 +55,10 @@ export function readProduce(
       reportProblem(decoded, 'request', partition, batches);
       const baseOffset = result?.offset ?? -1;
       const logStartOffset = result?.logStartOffset ?? -1;
-      const event = { origin, topic, isId, partition, acks, batches, errorCode, baseOffset, logStartOffset, recordsEntry };
+      const event = { request, topic, isId, partition, acks, batches, errorCode, baseOffset, logStartOffset, recordsEntry };
       const log = traffic.ensureLog(event);
       if (withVolumes && traffic.produced(flow, log, event, result?.logAppendTimeMs ?? null))
-        errors.sentAgain(origin, topic, batches.records);
+        errors.sentAgain(request, topic, batches.records);
       if (connection !== null) {
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, isId, baseOffset, batches.checksum);

@@ -21,13 +21,13 @@ type Settings = { readonly [Key in SettingKey]?: string | number | null | undefi
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after `fetches` and `lifeCycles`. */
 export const profileDetails = {
-  anyApi({ origin, decoded, connectionState }, model) {
-    const connection = connectionState.profiledOf(origin.client);
+  anyApi({ request, decoded, connectionState }, model) {
+    const connection = connectionState.profiledOf(request.client);
     if (connection === undefined) return;
     const { profile } = connection;
-    const { apiKey } = origin;
+    const { apiKey } = request;
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
-    if (decoded.response?.hasErrorCode === false) model.profiles.served(connection, origin, decoded.exchange.apiVersion);
+    if (decoded.response?.hasErrorCode === false) model.profiles.served(connection, request, decoded.exchange.apiVersion);
     // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
     const known = connectionState.isServed || connectionState.usesSasl ? (connectionState.connection.principal ?? null) : null;
     if (known === connection.principal && connectionState.software === connection.software) return;
@@ -106,7 +106,7 @@ function ofProfiled<Name extends Api>(
   read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, model: Model) => void,
 ): ExchangeHook<Name> {
   return (exchange, model) => {
-    const connection = exchange.connectionState.profiledOf(exchange.origin.client);
+    const connection = exchange.connectionState.profiledOf(exchange.request.client);
     if (connection !== undefined) read(exchange, connection, model);
   };
 }
@@ -143,7 +143,7 @@ function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConn
 }
 
 function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnection, model: Model): void {
-  const { origin, decoded, connectionState, requestOutline } = exchange;
+  const { request, decoded, connectionState, requestOutline } = exchange;
   if (requestOutline === null || decoded.request?.error || decoded.isOfMetadataLog || (requestOutline.replicaId ?? -1) >= 0) return;
   // The Java client closes its fetch session with a request that names no partition.
   if (requestOutline.sessionId !== 0 && requestOutline.sessionEpoch === -1 && requestOutline.topics.length === 0) return;
@@ -160,12 +160,12 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
     connection.fetchMaxWaitMs = maxWaitMs;
   }
   const fetcher = model.fetchers.of(connectionState.connection.stream);
-  const { hasRecords = false, hasBacklog = false } = fetcher?.latest.origin === origin ? fetcher : {};
+  const { hasRecords = false, hasBacklog = false } = fetcher?.latest.request === request ? fetcher : {};
   // If more records were available than the response holds, the broker had nothing to wait for.
   const millis = addTime(exchange, profile, connection.fetches, hasBacklog || minBytes <= 0 ? 0 : maxWaitMs);
   if (!hasRecords) return;
-  profile.firstDelivery ??= origin;
-  profile.latestDelivery = origin;
+  profile.firstDelivery ??= request;
+  profile.latestDelivery = request;
   const breakdown = timeBreakdownOf(profile, FETCH);
   breakdown.withRecords++;
   if (minBytes > 1 && !hasBacklog && maxWaitMs > 0 && millis >= maxWaitMs * WHOLE_WAIT_SHARE) breakdown.heldWithRecords++;
@@ -183,15 +183,15 @@ function noteFetchLimits({ requestBody }: ReadExchange<'Fetch'>, profile: Profil
 
 /** Adds the times of an exchange to the profile. Returns how many milliseconds the broker held the request; 0 without a response. */
 function addTime(exchange: ReadExchange, profile: Profile, connection: ConnectionTimer, allowedMillis: number): number {
-  const { origin, decoded, connectionState, requestOutline, responseOutline } = exchange;
+  const { request: requestInfo, decoded, connectionState, requestOutline, responseOutline } = exchange;
   const { request, response, waited } = decoded.exchange;
   if (request.last === null || (!response?.last && requestOutline?.acks !== 0)) {
     connection.interrupted();
     return 0;
   }
   // A broker serves a connection's requests in order, so this one may have waited for a Fetch of the same client.
-  const isBehindFetch = waited?.behind === FETCH && origin.apiKey !== FETCH;
-  return connection.add(timeBreakdownOf(profile, origin.apiKey), origin, {
+  const isBehindFetch = waited?.behind === FETCH && requestInfo.apiKey !== FETCH;
+  return connection.add(timeBreakdownOf(profile, requestInfo.apiKey), requestInfo, {
     sent: request.last,
     responded: response?.first ?? null,
     allowedMillis: allowedMillis + (isBehindFetch ? waited.nanos / 1e6 : 0),

@@ -1,7 +1,7 @@
-import type { Origin } from '../../origin/origin.ts';
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { KAFKA_STORAGE_ERROR } from '../../protocol/schema/error-codes.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Service } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
@@ -13,34 +13,35 @@ const LEADER_CHECKS = 32;
 /** What brokers say to each other and to the controller, what Produce and Fetch show of leaders, and which disks have failed. */
 export const replication: Handler = {
   Fetch(exchange, model) {
-    const { origin, decoded, responseOutline } = exchange;
-    if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(origin, exchange.responseBody, model);
+    const { request, decoded, responseOutline } = exchange;
+    if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(request, exchange.responseBody, model);
     const nodeId = followerOf(exchange);
     if (nodeId < 0) return;
-    origin.client.nodeId = nodeId;
+    request.client.nodeId = nodeId;
     if (decoded.isOfMetadataLog) {
-      model.servers.ensure(origin.server).isController = true;
+      model.servers.ensure(request.server).isController = true;
       return;
     }
-    checkLeader(origin, responseOutline, model);
-    readServed(origin, responseOutline, 'follower', model);
+    checkLeader(request, responseOutline, model);
+    readServed(request, responseOutline, 'follower', model);
   },
-  BrokerHeartbeat({ origin, requestBody, responseBody }, model) {
-    if (responseBody?.errorCode === 0) model.servers.acceptedHeartbeat(origin);
-    if (requestBody?.wantShutDown) announce(responseBody?.shouldShutDown ? 'handed-over' : 'shutdown', requestBody.brokerId, origin, model);
+  BrokerHeartbeat({ request, requestBody, responseBody }, model) {
+    if (responseBody?.errorCode === 0) model.servers.acceptedHeartbeat(request);
+    if (requestBody?.wantShutDown)
+      announce(responseBody?.shouldShutDown ? 'handed-over' : 'shutdown', requestBody.brokerId, request, model);
   },
-  ControlledShutdown({ origin, requestBody, responseBody }, model) {
+  ControlledShutdown({ request, requestBody, responseBody }, model) {
     const isDone = responseBody?.errorCode === 0 && responseBody.remainingPartitions.length === 0;
-    if (requestBody !== null) announce(isDone ? 'handed-over' : 'shutdown', requestBody.brokerId, origin, model);
+    if (requestBody !== null) announce(isDone ? 'handed-over' : 'shutdown', requestBody.brokerId, request, model);
   },
-  BrokerRegistration({ origin, requestBody, responseBody }, model) {
-    if (requestBody !== null && responseBody?.errorCode === 0) announce('start', requestBody.brokerId, origin, model);
+  BrokerRegistration({ request, requestBody, responseBody }, model) {
+    if (requestBody !== null && responseBody?.errorCode === 0) announce('start', requestBody.brokerId, request, model);
   },
-  DescribeLogDirs({ origin, responseBody }, { servers }) {
+  DescribeLogDirs({ request, responseBody }, { servers }) {
     for (const { logDir, errorCode } of responseBody?.results ?? [])
-      if (errorCode === 0 || errorCode === KAFKA_STORAGE_ERROR) servers.logDirDescribed(origin, logDir, errorCode !== 0);
+      if (errorCode === 0 || errorCode === KAFKA_STORAGE_ERROR) servers.logDirDescribed(request, logDir, errorCode !== 0);
   },
-  AlterPartition({ origin: { last, server }, responseBody }, { topics }) {
+  AlterPartition({ request: { last, server }, responseBody }, { topics }) {
     for (const { topicName, topicId, partitions } of responseBody?.topics ?? []) {
       const topic = topicName ?? topicId ?? '';
       for (const { partitionIndex, errorCode, leaderId: leader, leaderEpoch, isr } of partitions) {
@@ -50,16 +51,16 @@ export const replication: Handler = {
       }
     }
   },
-  ListPartitionReassignments({ origin, responseBody }, { operations }) {
+  ListPartitionReassignments({ request, responseBody }, { operations }) {
     for (const { name, partitions } of responseBody?.topics ?? [])
       for (const { partitionIndex, addingReplicas } of partitions)
-        operations.noteAdding(origin.server, name, partitionIndex, addingReplicas);
+        operations.noteAdding(request.server, name, partitionIndex, addingReplicas);
   },
   Produce(exchange, model) {
-    const { origin, decoded, requestOutline, responseOutline } = exchange;
-    checkLeader(origin, responseOutline, model);
-    readServed(origin, responseOutline, requestOutline?.acks === -1 ? 'acks=all' : 'acks=1', model);
-    if (decoded.response?.hasErrorCode) readNamedLeaders(origin, exchange.responseBody, model);
+    const { request, decoded, requestOutline, responseOutline } = exchange;
+    checkLeader(request, responseOutline, model);
+    readServed(request, responseOutline, requestOutline?.acks === -1 ? 'acks=all' : 'acks=1', model);
+    if (decoded.response?.hasErrorCode) readNamedLeaders(request, exchange.responseBody, model);
   },
 };
 
@@ -67,7 +68,7 @@ export const replication: Handler = {
 export const followerFetches: Handler = {
   Fetch(exchange, { servers }) {
     const nodeId = followerOf(exchange);
-    if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.followerFetched(nodeId, exchange.origin);
+    if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.followerFetched(nodeId, exchange.request);
   },
 };
 
@@ -77,27 +78,27 @@ function followerOf({ decoded, requestOutline }: ReadExchange<'Fetch'>): number 
 }
 
 /** Only a leader accepts records and serves followers. Consumers may fetch from any replica (`FetchParams.fetchOnlyLeader`). */
-function readServed(origin: Origin, responseOutline: Outline | null, kind: Service['kind'], { topics }: Model): void {
+function readServed(request: RequestInfo, responseOutline: Outline | null, kind: Service['kind'], { topics }: Model): void {
   for (let i = 0; responseOutline !== null && i < responseOutline.topics.length; i++) {
     const { topic, isId, partitions } = responseOutline.topics[i] as TopicOutline;
     let serial = -1;
     for (let k = 0; k < partitions.length; k++) {
       const { partition, errorCode } = partitions[k] as PartitionOutline;
       if (errorCode !== 0) continue;
-      if (serial < 0) serial = topics.serialOf(isId ? topics.name(topic) : topic, origin.server);
-      topics.noteServed(serial, partition, origin, kind);
+      if (serial < 0) serial = topics.serialOf(isId ? topics.name(topic) : topic, request.server);
+      topics.noteServed(serial, partition, request, kind);
     }
   }
 }
 
 /** An error may name the current leader and its address (KIP-951). A leader of -1 is unknown (`KafkaApis.getCurrentLeader`). */
 function readNamedLeaders(
-  origin: Origin,
+  request: RequestInfo,
   responseBody: Bodies['ProduceResponse' | 'FetchResponse'] | null,
   { topics, brokers }: Model,
 ): void {
   const note = (topic = '', partition = -1, { leaderId, leaderEpoch } = { leaderId: -1, leaderEpoch: -1 }) => {
-    if (leaderId >= 0 && leaderEpoch >= 0) topics.noteLeader(topic, partition, origin, leaderId, leaderEpoch);
+    if (leaderId >= 0 && leaderEpoch >= 0) topics.noteLeader(topic, partition, request, leaderId, leaderEpoch);
   };
   for (const topic of responseBody?.responses ?? []) {
     if ('partitions' in topic)
@@ -106,14 +107,14 @@ function readNamedLeaders(
   }
   // The list is incomplete, so a node on the server's own host would seem to be the only one there.
   for (const { nodeId, host, port } of responseBody?.nodeEndpoints ?? [])
-    if (host !== origin.server.host) brokers.advertised([{ clusterId: brokers.clusterOf(origin.server), nodeId, host, port }]);
+    if (host !== request.server.host) brokers.advertised([{ clusterId: brokers.clusterOf(request.server), nodeId, host, port }]);
 }
 
 /**
  * Infers a server's node id from the partitions that it serves: in Apache Kafka only a leader accepts records and serves followers. The
  * known leaders are trusted only as long as no partition has changed and no server has redirected a client.
  */
-function checkLeader({ server }: Origin, responseOutline: Outline | null, { brokers, topics, servers }: Model): void {
+function checkLeader({ server }: RequestInfo, responseOutline: Outline | null, { brokers, topics, servers }: Model): void {
   const checked = servers.ensure(server);
   if (responseOutline === null || checked.leaderChecks >= LEADER_CHECKS) return;
   if (!brokers.recordServers.has(server)) brokers.recordServers.set(server, true);
@@ -130,6 +131,6 @@ function checkLeader({ server }: Origin, responseOutline: Outline | null, { brok
   }
 }
 
-function announce(kind: AnnouncementKind, nodeId: number, { server, first }: Origin, { servers }: Model): void {
+function announce(kind: AnnouncementKind, nodeId: number, { server, first }: RequestInfo, { servers }: Model): void {
   servers.announcements.push({ kind, nodeId, server, at: first });
 }

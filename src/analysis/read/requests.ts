@@ -52,9 +52,9 @@ export const requests: Handler = {
     );
   },
 
-  DescribeConfigs({ origin, requestBody }, model, counts = model) {
+  DescribeConfigs({ request, requestBody }, model, counts = model) {
     if (requestBody === null) return;
-    const client = counts.requests.ofConfigClient(origin.client.id, origin.server);
+    const client = counts.requests.ofConfigClient(request.client.id, request.server);
     client.decoded++;
     for (const { configurationKeys } of requestBody.resources) {
       client.resources++;
@@ -76,8 +76,13 @@ function countOldVersion(call: Call, connectionState: ConnectionState, model: Mo
   // A client that chose the broker's highest version will choose a higher one with a newer broker. Produce is an exception, because Kafka 4
   // lists versions of Produce that it rejects (KIP-896).
   if (apiKey !== PRODUCE && model.servers.of(connectionState.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
-  const origin = connectionState.origin(model.clients, call, call.first);
-  const old = counts.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
+  const request = connectionState.requestInfo(model.clients, call, call.first);
+  const old = counts.requests.belowKafka4.ensure(versionKey(request, apiVersion), () => ({
+    request,
+    apiVersion,
+    requests: 0,
+    answered: 0,
+  }));
   old.requests++;
   if (call.response !== null) old.answered++;
 }

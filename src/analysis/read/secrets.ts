@@ -1,16 +1,16 @@
-import type { Origin } from '../../origin/origin.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { readSaslToken, saslBytes } from '../../protocol/decode/sasl.ts';
 import { secretFields } from '../../protocol/decode/secret-fields.ts';
 import { apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import type { Handler } from './handler.ts';
 
 /** Passwords and bearer tokens of logins in plaintext. */
 export const exposedLogins: Handler = {
-  SaslAuthenticate({ origin, decoded, connectionState }, { connections }) {
+  SaslAuthenticate({ request, decoded, connectionState }, { connections }) {
     const token = decoded.request && saslBytes(decoded.request);
     if (
       connectionState.connection.tls !== undefined ||
@@ -19,12 +19,12 @@ export const exposedLogins: Handler = {
     )
       return;
     connections.exposures.push({
-      first: origin.first,
+      first: request.first,
       apiName: 'SaslAuthenticate',
       path: 'authBytes',
       key: null,
-      client: origin.client,
-      sender: origin,
+      client: request.client,
+      sender: request,
     });
   },
   secretToken(first, connectionState, { clients, connections }) {
@@ -38,20 +38,20 @@ export const exposedLogins: Handler = {
 
 /** Secrets in the fields of other messages. */
 export const exposedFields: Handler = {
-  anyApi({ origin, decoded, requestOutline }, model) {
+  anyApi({ request, decoded, requestOutline }, model) {
     // Produce and Fetch have none.
     if (requestOutline !== null) return;
     const { connection, response: frame } = decoded.exchange;
-    if (origin.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
-    const messages = origin.apiKey === ENVELOPE ? decoded.forwarded : decoded;
-    if (messages?.request) expose(messages.request, origin.first, origin, model);
+    if (request.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
+    const messages = request.apiKey === ENVELOPE ? decoded.forwarded : decoded;
+    if (messages?.request) expose(messages.request, request.first, request, model);
     // Only fully decoded responses count: if decoding stopped early, a value may be treated as a secret though the broker didn't mark it as
     // sensitive.
-    if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, origin, model);
+    if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, request, model);
   },
 };
 
-function expose(message: Decoded, first: PacketPosition, sender: Origin, { connections }: Model): void {
+function expose(message: Decoded, first: PacketPosition, sender: RequestInfo, { connections }: Model): void {
   for (const { path, key } of secretFields(message)) {
     const inside = sender.apiKey === ENVELOPE ? `${message.plan.side}Data.` : '';
     connections.exposures.push({

@@ -1,5 +1,5 @@
-import type { Origin } from '../../origin/origin.ts';
 import { FINAL_EPOCH, type ShareRequest, shareTransfersOf } from '../../protocol/decode/shares.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { secondsOf } from '../model/series.ts';
 import type { ShareSession } from '../model/share-partitions.ts';
 import type { ConnectionState } from './connection-state.ts';
@@ -14,15 +14,15 @@ const NEW_GROUP_EPOCH = 2;
 const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: number }>();
 
 const followRecords: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = (
-  { origin, requestBody, responseBody, connectionState },
+  { request, requestBody, responseBody, connectionState },
   { sharePartitions },
 ) => {
   if (!requestBody?.groupId) return endSession(connectionState);
   const { groupId: group } = requestBody;
-  const session = sessionOf(connectionState, requestBody, origin);
+  const session = sessionOf(connectionState, requestBody, request);
   const lockMillis = responseBody?.acquisitionLockTimeoutMs || Number.NaN;
   for (const transfer of shareTransfersOf(requestBody, responseBody))
-    sharePartitions.transferred({ origin, group, topic: transfer.topicId, partition: transfer.partition }, transfer, session, lockMillis);
+    sharePartitions.transferred({ request, group, topic: transfer.topicId, partition: transfer.partition }, transfer, session, lockMillis);
   if (responseBody?.errorCode !== 0) endSession(connectionState);
   else if (requestBody.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, true);
 };
@@ -31,23 +31,23 @@ const followRecords: ExchangeHook<'ShareFetch' | 'ShareAcknowledge'> = (
 export const sharePartitions: Handler = {
   ShareFetch: followRecords,
   ShareAcknowledge: followRecords,
-  ShareGroupHeartbeat({ origin, requestBody, responseBody }, model) {
+  ShareGroupHeartbeat({ request, requestBody, responseBody }, model) {
     if (requestBody?.memberEpoch !== 0 || responseBody?.errorCode !== 0 || responseBody.memberEpoch > NEW_GROUP_EPOCH) return;
-    model.sharePartitions.creations.ensure(origin.server, requestBody.groupId, () => origin);
+    model.sharePartitions.creations.ensure(request.server, requestBody.groupId, () => request);
   },
   // A partition's leader sends the next two requests to the share coordinator, so only a capture at a broker has them.
-  ReadShareGroupState({ origin, requestBody, responseBody }, model) {
+  ReadShareGroupState({ request, requestBody, responseBody }, model) {
     if (requestBody === null) return;
     for (const { topicId: topic, partitions } of responseBody?.results ?? [])
       for (const { partition, errorCode, startOffset } of partitions)
         if (errorCode === 0 && startOffset < 0)
-          model.sharePartitions.uninitialized({ origin, group: requestBody.groupId, topic, partition });
+          model.sharePartitions.uninitialized({ request, group: requestBody.groupId, topic, partition });
   },
-  WriteShareGroupState({ origin, requestBody }, model) {
+  WriteShareGroupState({ request, requestBody }, model) {
     if (requestBody === null) return;
     for (const { topicId: topic, partitions } of requestBody.topics) {
       for (const { partition, startOffset, stateBatches } of partitions) {
-        const event = { origin, group: requestBody.groupId, topic, partition };
+        const event = { request, group: requestBody.groupId, topic, partition };
         // Records below the start offset are archived because retention deleted them.
         for (const { firstOffset: first, lastOffset, deliveryState, deliveryCount } of stateBatches)
           if (deliveryState === ARCHIVED && lastOffset >= Math.max(first, startOffset))
@@ -61,17 +61,21 @@ export const sharePartitions: Handler = {
 };
 
 /** A request with an unexpected epoch begins a new session, or follows requests that the capture lacks. */
-function sessionOf(connectionState: ConnectionState, { memberId, shareSessionEpoch: epoch }: ShareRequest, origin: Origin): ShareSession {
+function sessionOf(
+  connectionState: ConnectionState,
+  { memberId, shareSessionEpoch: epoch }: ShareRequest,
+  request: RequestInfo,
+): ShareSession {
   const known = openSessions.get(connectionState);
   if (known?.memberId !== memberId || (epoch !== known.nextEpoch && epoch !== FINAL_EPOCH)) endSession(connectionState);
   const session = openSessions.get(connectionState) ?? {
     memberId,
-    latest: origin,
+    latest: request,
     knownUntil: Number.POSITIVE_INFINITY,
     isClosed: false,
     nextEpoch: 0,
   };
-  session.latest = origin;
+  session.latest = request;
   session.nextEpoch = epoch + 1;
   openSessions.set(connectionState, session);
   return session;

@@ -1,5 +1,5 @@
 import type { Filter } from '../../filters/filter.ts';
-import type { Client } from '../../origin/origin.ts';
+import type { Client } from '../../request/request-info.ts';
 import type { Scope } from '../scope/scope.ts';
 import { commits } from './commits.ts';
 import { connections } from './connections.ts';
@@ -44,7 +44,7 @@ export class SingleClientHandler {
     this.handler = {
       readsMalformed: true,
       anyApi: (exchange) => {
-        if (this.#wants(exchange.origin.client)) hooks.exchange(exchange);
+        if (this.#wants(exchange.request.client)) hooks.exchange(exchange);
       },
       requestFinished: (...given) => {
         if (!this.#isStopped) for (const hook of hooks.requestFinished) hook(...given);

@@ -1,5 +1,5 @@
-import type { Client } from '../../origin/origin.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
+import type { Client } from '../../request/request-info.ts';
 import type { Tracer } from '../trace/tracer.ts';
 import { connections } from './connections.ts';
 import { groupMembers } from './groups.ts';
@@ -11,9 +11,9 @@ import { transactions } from './transactions.ts';
 /** Passes exchanges and connection events to the tracer of `trace`. */
 export function stepHandler(tracer: Tracer): Handler {
   return {
-    anyApi: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange.origin, transactions.abortedAt(exchange.origin)),
+    anyApi: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange.request, transactions.abortedAt(exchange.request)),
     requestFinished(call, connectionState, { clients }) {
-      if (!apiNames.has(call.apiKey)) tracer.unknown(call, connectionState.origin(clients, call, call.first));
+      if (!apiNames.has(call.apiKey)) tracer.unknown(call, connectionState.requestInfo(clients, call, call.first));
     },
     gap: ({ connection }) => tracer.gap(connection),
     closed: (connection, closing) => tracer.closed(connection, closing),
@@ -28,7 +28,7 @@ export function stepHandler(tracer: Tracer): Handler {
 export const transactionsOnly: Handler = {
   ...transactions,
   Produce(exchange, model) {
-    if (exchange.requestOutline?.transactionalId && !model.transactions.hasRead(exchange.origin)) readProduce(exchange, model, false);
+    if (exchange.requestOutline?.transactionalId && !model.transactions.hasRead(exchange.request)) readProduce(exchange, model, false);
   },
 };
 
@@ -40,13 +40,13 @@ export function contextHandler(isTraced: (client: Client) => boolean): Handler {
   const ifTraced =
     (hook: ExchangeHook): ExchangeHook =>
     (exchange, model) => {
-      if (isTraced(exchange.origin.client)) hook(exchange, model);
+      if (isTraced(exchange.request.client)) hook(exchange, model);
     };
   return {
     ...Object.fromEntries(Object.entries(groupMembers).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)])),
     ...lifeCycles,
     anyApi(exchange, model) {
-      if (isTraced(exchange.origin.client)) lifeCycles.anyApi(exchange, model);
+      if (isTraced(exchange.request.client)) lifeCycles.anyApi(exchange, model);
     },
     // Any client may remove a member.
     LeaveGroup(exchange, model) {

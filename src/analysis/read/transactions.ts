@@ -11,16 +11,16 @@ const redirects = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
 /** When transactions begin, and who ends them. The handlers of Produce and Fetch add their batches and markers. */
 export const transactions: Handler = {
   InitProducerId(exchange, model) {
-    const { origin, requestBody } = exchange;
+    const { request, requestBody } = exchange;
     if (!requestBody?.transactionalId) return;
     const error = coordinatorError(exchange, model, requestBody.transactionalId);
     // With two-phase commit, a transaction has no timeout and may outlive its producer (KIP-939).
     if (requestBody.keepPreparedTxn || (error !== 0 && error !== CONCURRENT_TRANSACTIONS)) return;
     const timeoutMillis = requestBody.enable2Pc ? Number.POSITIVE_INFINITY : requestBody.transactionTimeoutMs;
-    model.transactions.initialized(origin, requestBody.transactionalId, error === 0 ? timeoutMillis : null);
+    model.transactions.initialized(request, requestBody.transactionalId, error === 0 ? timeoutMillis : null);
   },
   AddPartitionsToTxn(exchange, model) {
-    const { origin, requestBody } = exchange;
+    const { request, requestBody } = exchange;
     if (requestBody === null) return;
     const {
       v3AndBelowTransactionalId: transactionalId,
@@ -30,20 +30,20 @@ export const transactions: Handler = {
     if (transactionalId) readAdded(exchange, model, { transactionalId, producerId, producerEpoch }, true);
     // From version 4 only brokers send it.
     for (const each of errorOf(exchange) === 0 ? (requestBody.transactions ?? []) : [])
-      if (!each.verifyOnly) model.transactions.added(origin, each, true);
+      if (!each.verifyOnly) model.transactions.added(request, each, true);
   },
   AddOffsetsToTxn: (exchange, model) => readAdded(exchange, model, exchange.requestBody, true),
   TxnOffsetCommit: (exchange, model) => readAdded(exchange, model, exchange.requestBody, false),
   EndTxn(exchange, model) {
-    const { origin, requestBody } = exchange;
+    const { request, requestBody } = exchange;
     if (requestBody === null) return;
     const error = coordinatorError(exchange, model, requestBody.transactionalId);
-    if (error) model.transactions.refused(origin, requestBody, error, requestBody.committed);
-    else model.transactions.ended(origin, requestBody, error === null ? null : requestBody.committed ? 'committed' : 'aborted');
+    if (error) model.transactions.refused(request, requestBody, error, requestBody.committed);
+    else model.transactions.ended(request, requestBody, error === null ? null : requestBody.committed ? 'committed' : 'aborted');
   },
-  WriteTxnMarkers({ origin, requestBody }, model) {
+  WriteTxnMarkers({ request, requestBody }, model) {
     for (const { producerId, producerEpoch, transactionResult } of requestBody?.markers ?? [])
-      model.transactions.markerWritten(origin, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
+      model.transactions.markerWritten(request, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
   },
   gap: (connectionState, model) => model.transactions.gap(connectionState.connection.stream),
 };
@@ -56,15 +56,15 @@ function readAdded<Name extends Api>(
 ): void {
   if (producer === null) return;
   const error = isToCoordinator ? coordinatorError(exchange, model, producer.transactionalId) : errorOf(exchange);
-  if (error === 0) model.transactions.added(exchange.origin, producer);
-  else if (error !== null) model.transactions.refused(exchange.origin, producer, error);
+  if (error === 0) model.transactions.added(exchange.request, producer);
+  else if (error !== null) model.transactions.refused(exchange.request, producer, error);
 }
 
 /** The error of a request to the transaction coordinator. Notes whether the capture has that coordinator. */
 function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
   const error = errorOf(exchange);
   if (error !== null)
-    model.transactions.coordinated(exchange.origin, transactionalId, exchange.connectionState.connection.stream, !redirects.has(error));
+    model.transactions.coordinated(exchange.request, transactionalId, exchange.connectionState.connection.stream, !redirects.has(error));
   return error;
 }
 

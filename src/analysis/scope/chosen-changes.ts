@@ -1,5 +1,5 @@
 import type { ConfigChange } from '../../configs/facts.ts';
-import { isAfter } from '../../origin/instants.ts';
+import { isAfter } from '../../request/instants.ts';
 import type { Scope } from './scope.ts';
 
 /** The changes of configs that match the filter, if a matching request made them or matching responses show them. */

@@ -1,8 +1,8 @@
 import { hostOf } from '../../contract/address.ts';
 import type { Filter } from '../../filters/filter.ts';
-import { elapsed } from '../../origin/instants.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { elapsed } from '../../request/instants.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { serverAt } from '../entities/servers.ts';
 import { flowsOf } from '../entities/topics.ts';
@@ -97,7 +97,7 @@ function matchedNames(scope: Scope, filter: Filter): Names {
   for (const server of matches.servers.keys()) names.servers.add(server);
   for (const topic of matches.topics.keys()) names.of(TOPIC).add(model.topics.name(topic));
   for (const group of matches.groups.values()) names.of(GROUP).add(group);
-  for (const { origin, group } of flowsOf(model)) if (group !== null && matches.clients.has(origin.client)) names.of(GROUP).add(group.id);
+  for (const { request, group } of flowsOf(model)) if (group !== null && matches.clients.has(request.client)) names.of(GROUP).add(group.id);
   for (const connection of filter.isNetworkOnly ? model.connections.watched.facts() : []) {
     if (!scope.hasOccurrence(connection)) continue;
     names.clients.add(hostOf(connection.client));

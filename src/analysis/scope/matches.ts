@@ -1,8 +1,8 @@
 import { MAX_CLIENTS, MAX_TOPIC_NAMES } from '../../limits.ts';
-import type { Client } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { Client } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { PerClusterStore } from '../model/per-cluster.ts';
 
 /** The exchanges that a filter matched, and their clients, servers, topics and groups. */

@@ -1,8 +1,8 @@
 import { interned } from '../../base/collections.ts';
-import type { Origin } from '../../origin/origin.ts';
-import type { Server } from '../../origin/server.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Finding, Subject } from '../findings/rule.ts';
@@ -77,13 +77,18 @@ export function relatedNames(finding: Finding): Names {
 }
 
 function addSubject(names: Names, subject: Subject): void {
-  const { origin, resource, key, topic = subject }: PrioritizedEntry & { readonly origin?: Origin; readonly key?: unknown } = subject;
+  const {
+    request,
+    resource,
+    key,
+    topic = subject,
+  }: PrioritizedEntry & { readonly request?: RequestInfo; readonly key?: unknown } = subject;
   if (topic instanceof Topic) names.of(TOPIC).add(topic.name);
   if (subject instanceof Group) names.of(GROUP).add(subject.id);
   if (resource) names.add(resource);
   if (resource && typeof key === 'string') names.keys.add(key);
-  if (!origin) return;
-  names.clientIds.add(origin.client.id);
-  names.clients.add(origin.endpoint);
-  names.servers.add(origin.server);
+  if (!request) return;
+  names.clientIds.add(request.client.id);
+  names.clients.add(request.endpoint);
+  names.servers.add(request.server);
 }

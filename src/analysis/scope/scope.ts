@@ -5,11 +5,11 @@
 
 import type { Message } from '../../contract/message.ts';
 import type { Filter } from '../../filters/filter.ts';
-import { elapsed } from '../../origin/instants.ts';
-import type { Origin } from '../../origin/origin.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import { type CountingStores, emptyCounts } from '../model/counts.ts';
 import type { Coordinator } from '../model/details/details.ts';
@@ -103,7 +103,7 @@ export class Scope {
     return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.hasPacket(at);
   }
 
-  hasRequest({ first, endpoint, server }: Origin): boolean {
+  hasRequest({ first, endpoint, server }: RequestInfo): boolean {
     return this.hasPacket(first) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlaps(first));
   }
 
@@ -140,10 +140,10 @@ export class Scope {
     return this.model.traffic.isId(topic) && this.model.topics.name(topic) === topic;
   }
 
-  #priorityOf({ origin, topic, group, resource }: PrioritizedEntry): Priority {
-    const isOfChosen = origin ? this.hasPacket(origin.first) : this.exchanges === null;
+  #priorityOf({ request, topic, group, resource }: PrioritizedEntry): Priority {
+    const isOfChosen = request ? this.hasPacket(request.first) : this.exchanges === null;
     const priority = isOfChosen ? 'chosen' : 'context';
-    if (!this.filter?.topics) return origin ? priority : 'context';
+    if (!this.filter?.topics) return request ? priority : 'context';
     const named: Resource[] = [];
     if (typeof topic === 'string') named.push({ type: TOPIC, name: topic });
     if (typeof group === 'string') named.push({ type: GROUP, name: group });

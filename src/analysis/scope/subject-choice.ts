@@ -1,8 +1,8 @@
 import { FilterError } from '../../errors.ts';
 import { Filter } from '../../filters/filter.ts';
 import type { FilterOptions } from '../../filters/filter-options.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import type { Model } from '../model/model.ts';
 import { resourceOf } from './names.ts';
@@ -66,10 +66,10 @@ export class SubjectChoice {
   }
 
   /** A full store of the model drops the entries of the subject last. */
-  priorityOf({ origin, topic, group, resource }: PrioritizedEntry): Priority {
+  priorityOf({ request, topic, group, resource }: PrioritizedEntry): Priority {
     const { type = BROKER, name = null } = resource ? resourceOf(resource) : {};
     const isChosen =
-      (this.isClient && origin !== undefined && 'client' in origin && this.hasClient((origin as Origin).client)) ||
+      (this.isClient && request !== undefined && 'client' in request && this.hasClient((request as RequestInfo).client)) ||
       (typeof topic === 'string' && this.hasTopic(topic)) ||
       (typeof group === 'string' && this.hasResource(GROUP, group)) ||
       (name !== null && this.hasResource(type, name));

@@ -1,12 +1,12 @@
 import { type Command, filterWords, type OptionWords, withoutOptions } from '../../base/text/filter-words.ts';
 import { exactPattern } from '../../contract/exact-pattern.ts';
 import { isoTime } from '../../contract/time.ts';
-import { elapsed } from '../../origin/instants.ts';
-import { RECOVERY_MILLIS } from '../../origin/timings.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { apiKeysOf, apiNames, FETCH, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { elapsed } from '../../request/instants.ts';
+import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';

@@ -1,11 +1,11 @@
 import { countText, durationText, many } from '../../base/text/quantities.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
 import { joined, shortList } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { isClosed } from '../../pipeline/kafka/exchange.ts';
 import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
 import { heartbeatApis, SLOW_MILLIS } from './classify.ts';
 import { type ConnectionEvent, connectionEventEntry, type Entry, mergeRules } from './step.ts';

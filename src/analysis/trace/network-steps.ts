@@ -1,10 +1,10 @@
 import { bytesText, durationText, many } from '../../base/text/quantities.ts';
 import { portPacketsFilter } from '../../contract/wireshark-filter.ts';
-import { elapsed, inOrder, type PacketNames } from '../../origin/instants.ts';
 import { clauses, joined } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
+import { elapsed, inOrder, type PacketNames } from '../../request/instants.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';

@@ -3,7 +3,7 @@ import type { PageSteps, StepRow } from '../../contract/step-row.ts';
 import { clientKey } from '../../contract/step-words.ts';
 import { isoTime } from '../../contract/time.ts';
 import { MAX_PAGE_STEP_TEXT } from '../../limits.ts';
-import { PacketNames } from '../../origin/instants.ts';
+import { PacketNames } from '../../request/instants.ts';
 import type { Model } from '../model/model.ts';
 import { stepRows } from './rows.ts';
 import type { Tracer } from './tracer.ts';

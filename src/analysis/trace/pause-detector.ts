@@ -1,5 +1,5 @@
-import { elapsed, isAfter } from '../../origin/instants.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 
 /** The shortest pause. It is longer than the 5 s at which consumers commit and send heartbeats by default. */
 export const PAUSE_MILLIS = 6000;

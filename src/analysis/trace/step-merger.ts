@@ -1,9 +1,9 @@
 import { interned } from '../../base/collections.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
 import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import { addTransfer } from '../../phrases/transfer.ts';
 import { hasRecords } from '../../phrases/transfer-text.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import { addAborts } from './aborts.ts';
 import { BreakLevel, type Entry, type Step } from './step.ts';
 import { StepTiming } from './step-timing.ts';

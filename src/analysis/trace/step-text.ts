@@ -1,12 +1,12 @@
 import { grouped } from '../../base/collections.ts';
 import { countText, durationText, many } from '../../base/text/quantities.ts';
-import { elapsed } from '../../origin/instants.ts';
 import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
 import { transferPhrase, transferRequest } from '../../phrases/transfer-text.ts';
 import { clauses, joined, shortList } from '../../phrases/words.ts';
 import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import { elapsed } from '../../request/instants.ts';
 import type { Member } from '../model/members.ts';
 import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
@@ -53,8 +53,8 @@ export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAg
 }
 
 /** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
-function departureText({ origin, latest }: Member): string {
-  return classicGroupApis.has(origin.apiKey) || classicGroupApis.has(latest.apiKey) ? 'without LeaveGroup' : 'without leaving its group';
+function departureText({ request, latest }: Member): string {
+  return classicGroupApis.has(request.apiKey) || classicGroupApis.has(latest.apiKey) ? 'without LeaveGroup' : 'without leaving its group';
 }
 
 function arrow(request: string, response: string): string {

@@ -1,8 +1,8 @@
 import { durationText } from '../../base/text/quantities.ts';
-import { elapsed } from '../../origin/instants.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
 import { clauses } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
 import { Median } from './median.ts';
 
 /** A step with fewer intervals, or a shorter one, has no meaningful request interval. */

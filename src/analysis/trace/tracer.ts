@@ -8,9 +8,6 @@
 import { interned } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
 import { MAX_CLIENTS, MAX_TRACE_BYTES } from '../../limits.ts';
-import { elapsed, isAfter } from '../../origin/instants.ts';
-import type { Client, Origin } from '../../origin/origin.ts';
-import { TIMEOUT_MILLIS } from '../../origin/timings.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
 import { phraseText } from '../../phrases/description.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -18,6 +15,9 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection, ResponseState } from '../../pipeline/kafka/exchange.ts';
 import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
+import { TIMEOUT_MILLIS } from '../../request/timings.ts';
 import { hasSeveralClusters } from '../entities/brokers.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
 import { PerCluster } from '../model/per-cluster.ts';
@@ -100,14 +100,14 @@ export class Tracer {
     this.#byClient = new PerCluster(scope.model.brokers, scope.model.limits, 'clients', MAX_CLIENTS);
   }
 
-  exchange(decoded: DecodedExchange, origin: Origin, aborted: Transaction | null): void {
+  exchange(decoded: DecodedExchange, request: RequestInfo, aborted: Transaction | null): void {
     if (this.stoppedAt !== null) return;
     const { filter } = this.scope;
     const { exchange } = decoded;
     const { connection, apiKey } = exchange;
     const chosen = this.#apis !== 'all' && !this.#apis.has(apiKey) ? null : filter === null ? decoded : filter.apply(decoded);
     const traced = this.#tracedConnectionOf(connection);
-    const client = this.#clientOn(traced, connection, origin);
+    const client = this.#clientOn(traced, connection, request);
     if (client.lifeCycle?.lastReconnect) this.#reconnect(client, connection, client.lifeCycle, client.lifeCycle.lastReconnect);
     let entry = entryOf(chosen ?? decoded, this.#describer, client.key);
     if (aborted !== null) entry = { ...entry, aborts: abortsOf(aborted) };
@@ -127,10 +127,10 @@ export class Tracer {
   }
 
   /** A request of an API that Apache Kafka doesn't have. */
-  unknown({ connection, responseState }: Call, origin: Origin): void {
+  unknown({ connection, responseState }: Call, request: RequestInfo): void {
     if (this.stoppedAt !== null) return;
-    const { apiKey, first, last } = origin;
-    const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, origin);
+    const { apiKey, first, last } = request;
+    const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, request);
     if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.client.id)) return;
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${resultOfUnknown[responseState]}`;
     const entry = connectionEventEntry(responseState, mergeRules.lookup, { ...connection, first, last }, { text, notes: [] });
@@ -220,7 +220,7 @@ export class Tracer {
     return traced;
   }
 
-  #clientOn(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, first }: Origin): TracedClient {
+  #clientOn(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, first }: RequestInfo): TracedClient {
     const previous = traced.client;
     // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
     const client = sender.id === null && previous !== null ? previous.client : sender;

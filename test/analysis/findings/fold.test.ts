@@ -1,6 +1,6 @@
 import test from 'ava';
 import { findingsIn, foldedFindings } from '../../../src/analysis/queries/findings.ts';
-import { PacketNames } from '../../../src/origin/instants.ts';
+import { PacketNames } from '../../../src/request/instants.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { connectionFrom, ordersMetadata } from '../cluster-lab.ts';
 import { pageOf, textOf } from '../describe/page.ts';

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { Limits } from '../../../src/analysis/model/bounded.ts';
 import { Brokers } from '../../../src/analysis/model/brokers.ts';
-import { Server } from '../../../src/origin/server.ts';
+import { Server } from '../../../src/request/server.ts';
 
 type Advertised = readonly [nodeId: number, host: string, port?: number, clusterId?: string | null];
 

@@ -13,14 +13,14 @@ import {
   MAX_SUMMARY_ROWS,
   MAX_WINDOW_REQUESTS,
 } from '../../../src/limits.ts';
-import { Server } from '../../../src/origin/server.ts';
+import { Server } from '../../../src/request/server.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { captureOf, describe } from '../lab.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 const server = new Server('10.0.0.1:9092');
-const origin = {
+const request = {
   client: new Model().clients.of('app', '10.0.0.9'),
   endpoint: '10.0.0.9:1',
   principal: null,
@@ -50,16 +50,16 @@ const stores: readonly (readonly [what: string, limit: number, add: (model: Mode
   ['listeners', MAX_BROKER_ADDRESSES, ({ brokers }, port) => brokers.advertised([{ clusterId: 'a', nodeId: 1, host: '10.0.0.1', port }])],
   ['clusters', MAX_BROKER_ADDRESSES, ({ brokers }, n) => brokers.advertised([{ clusterId: `${n}`, nodeId: 1, host: '10.0.0.1', port: 1 }])],
   ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.noteState('t', n, state, 'broker')],
-  ['errors', MAX_SUMMARY_ROWS, ({ errors }, n) => errors.failed(origin, 29, { typeName: 'TOPIC', name: `${n}` }, [], details)],
+  ['errors', MAX_SUMMARY_ROWS, ({ errors }, n) => errors.failed(request, 29, { typeName: 'TOPIC', name: `${n}` }, [], details)],
   [
     'requests in unsupported versions',
     MAX_SUMMARY_ROWS,
-    ({ requests }) => requests.unsupported.push({ origin, apiVersion: 9, outcome: 'closed' }),
+    ({ requests }) => requests.unsupported.push({ request, apiVersion: 9, outcome: 'closed' }),
   ],
   [
     'clients of old versions',
     MAX_SUMMARY_ROWS,
-    ({ requests }, n) => requests.belowKafka4.set(`${n}`, { origin, apiVersion: 0, requests: 1, answered: 1 }),
+    ({ requests }, n) => requests.belowKafka4.set(`${n}`, { request, apiVersion: 0, requests: 1, answered: 1 }),
   ],
   [
     'connections that are not Kafka',

@@ -3,7 +3,7 @@ import { Limits } from '../../../src/analysis/model/bounded.ts';
 import { Brokers } from '../../../src/analysis/model/brokers.ts';
 import { PerCluster } from '../../../src/analysis/model/per-cluster.ts';
 import { MAX_CLUSTERS_PER_NAME } from '../../../src/limits.ts';
-import { Server } from '../../../src/origin/server.ts';
+import { Server } from '../../../src/request/server.ts';
 
 const [a1, a2, b1, other] = ['10.0.0.1', '10.0.0.2', '10.5.0.1', '10.9.0.1'].map((host) => new Server(`${host}:9092`)) as [
   Server,

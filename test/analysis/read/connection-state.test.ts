@@ -2,7 +2,7 @@ import test from 'ava';
 import { ConnectionState } from '../../../src/analysis/read/connection-state.ts';
 import { ModelBuilder } from '../../../src/analysis/read/model-builder.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
-import { Server } from '../../../src/origin/server.ts';
+import { Server } from '../../../src/request/server.ts';
 import { captureOf, observe, saslAuthenticate, saslHandshake } from '../lab.ts';
 
 function newState(): ConnectionState {

@@ -6,9 +6,9 @@ import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts
 import { rules } from '../../../src/analysis/rules/index.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { findingCodes } from '../../../src/contract/findings.ts';
-import { PacketNames } from '../../../src/origin/instants.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
+import { PacketNames } from '../../../src/request/instants.ts';
 import { findingsIn, modelOf } from './scene.ts';
 import { sceneFiles, scenes } from './scenes.ts';
 import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';

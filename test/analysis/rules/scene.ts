@@ -5,7 +5,7 @@ import type { FindingRow } from '../../../src/contract/rows.ts';
 import { summary } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
-import { PacketNames } from '../../../src/origin/instants.ts';
+import { PacketNames } from '../../../src/request/instants.ts';
 import { captureOf, type ScriptedConnection } from '../lab.ts';
 
 /** Scripted connections (see lab.ts), the bytes of a capture file, or the path of a capture file. */

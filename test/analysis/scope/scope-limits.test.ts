@@ -3,13 +3,13 @@ import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Filter } from '../../../src/filters/filter.ts';
 import { summary } from '../../../src/index.ts';
 import { MAX_CONFIG_TEXT, MAX_FLOWS, MAX_SUMMARY_ROWS } from '../../../src/limits.ts';
-import type { Origin } from '../../../src/origin/origin.ts';
-import { Server } from '../../../src/origin/server.ts';
 import { TOPIC } from '../../../src/protocol/schema/enums.ts';
+import type { RequestInfo } from '../../../src/request/request-info.ts';
+import { Server } from '../../../src/request/server.ts';
 import { connectionFrom } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 
-function originIn({ model }: Scope): Origin {
+function requestIn({ model }: Scope): RequestInfo {
   const at = { capture: 0, number: 1, seconds: 0, nanos: 0, fine: false };
   return {
     client: model.clients.of('a', '10.0.0.9'),
@@ -25,7 +25,7 @@ function originIn({ model }: Scope): Origin {
 
 test('the chosen topic gets a flow after others have taken all', (t) => {
   const scope = new Scope(new Filter({ topic: 'orders' }));
-  const flowOf = (topic: string) => scope.model.traffic.requested(originIn(scope), 'producer', topic, false, 0);
+  const flowOf = (topic: string) => scope.model.traffic.requested(requestIn(scope), 'producer', topic, false, 0);
   for (let at = 0; at < MAX_FLOWS; at++) flowOf(`t${at}`);
   t.is(flowOf('late'), null);
   t.not(flowOf('orders'), null);
@@ -36,7 +36,7 @@ test('the configs of the chosen topic are kept after others have filled the stor
   const scope = new Scope(new Filter({ topic: 'orders' }));
   const { configs } = scope.model;
   const isKept = (name: string) => {
-    configs.setCurrentResource({ type: TOPIC, name }, originIn(scope));
+    configs.setCurrentResource({ type: TOPIC, name }, requestIn(scope));
     return (
       configs.sets.of([{ key: 'k', value: name.padEnd(MAX_CONFIG_TEXT / 3), source: 5, isSensitive: false, type: 0, fallbacks: [] }]) !==
       null

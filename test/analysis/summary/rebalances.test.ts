@@ -2,9 +2,9 @@ import test from 'ava';
 import { Model } from '../../../src/analysis/model/model.ts';
 import { summary } from '../../../src/index.ts';
 import { MAX_STORE_TEXT } from '../../../src/limits.ts';
-import { Server } from '../../../src/origin/server.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
+import { Server } from '../../../src/request/server.ts';
 import {
   changed,
   connectionOnPort,
@@ -185,7 +185,7 @@ test('--redact leaves no name in an account', async (t) => {
 test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it the oldest members are dropped', (t) => {
   const { groups, clients, limits } = new Model();
   const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-  const origin = {
+  const request = {
     client: clients.of('worker', ''),
     endpoint: '',
     principal: null,
@@ -196,7 +196,7 @@ test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it th
     responseState: 'answered' as const,
   };
   const subscribe = (id: string, letter: string) =>
-    groups.participants.learned(origin, 'billing', 1, id, { topics: [letter.repeat(MAX_STORE_TEXT / 2)] });
+    groups.participants.learned(request, 'billing', 1, id, { topics: [letter.repeat(MAX_STORE_TEXT / 2)] });
   for (const id of ['a', 'b', 'c']) subscribe(id, 'x');
   t.is(limits.dropped.size, 0);
   subscribe('d', 'y');

@@ -12,12 +12,12 @@ import {
   MAX_TRAFFIC_PARTITIONS,
   REPLACED_CONNECTION_SECONDS,
 } from '../../../src/limits.ts';
-import type { Origin } from '../../../src/origin/origin.ts';
-import { Server } from '../../../src/origin/server.ts';
 import { noBatches } from '../../../src/protocol/decode/records/batch-headers.ts';
+import type { RequestInfo } from '../../../src/request/request-info.ts';
+import { Server } from '../../../src/request/server.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
-const origin: Origin = {
+const request: RequestInfo = {
   client: new Model().clients.of('app', 'h'),
   endpoint: 'h:1',
   principal: null,
@@ -33,21 +33,21 @@ const topic = 't'.repeat(99 * 256);
 test('flows beyond MAX_FLOWS are refused and reported', (t) => {
   const { traffic, limits } = new Model();
   for (let serial = 0; serial <= MAX_FLOWS / 100; serial++)
-    traffic.requested({ ...origin, client: { ...origin.client, serial } }, 'producer', topic, false, 1);
+    traffic.requested({ ...request, client: { ...request.client, serial } }, 'producer', topic, false, 1);
   t.deepEqual([...limits.dropped.values()], [1]);
-  t.is(traffic.requested(origin, 'producer', topic, false, 1)?.requests, 2);
+  t.is(traffic.requested(request, 'producer', topic, false, 1)?.requests, 2);
 });
 
 test('partitions beyond MAX_TRAFFIC_PARTITIONS are refused and reported', (t) => {
   const { traffic, limits } = new Model();
   for (let partition = 0; partition <= MAX_TRAFFIC_PARTITIONS / 100; partition++)
-    traffic.watermarks({ origin, topic, partition, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 });
+    traffic.watermarks({ request, topic, partition, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 });
   t.deepEqual([...limits.dropped.values()], [1]);
 });
 
 test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
   const { offsets, limits } = new Model();
-  const event = { origin, group: 'g', topic: 't', partition: 0, offset: 1 };
+  const event = { request, group: 'g', topic: 't', partition: 0, offset: 1 };
   for (let producerId = 0; producerId <= MAX_COMMITTED_OFFSETS; producerId++)
     offsets.committedInTransaction({ producerId, producerEpoch: 0 }, event);
   t.deepEqual([...limits.dropped.values()], [1]);
@@ -55,7 +55,7 @@ test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
 
 test('a retry is recognised among the last MAX_RETRIED_BATCHES', (t) => {
   const retries = new Retries<number>();
-  const event = { origin, topic: 't', partition: 0, acks: 1, batches: noBatches(), errorCode: 6, logStartOffset: 0, baseOffset: -1 };
+  const event = { request, topic: 't', partition: 0, acks: 1, batches: noBatches(), errorCode: 6, logStartOffset: 0, baseOffset: -1 };
   for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.failed(serial, event, serial);
   t.deepEqual(
     [0, MAX_RETRIED_BATCHES].map((serial) => retries.replaced(serial, event)),
@@ -93,12 +93,12 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
   const model = new Model();
   const { fetchers, producers, limits } = model;
   const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
-  const stopped = fetchers.began(-1, { ...round, origin: { ...origin, server: new Server('s:2') } });
+  const stopped = fetchers.began(-1, { ...round, request: { ...request, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
-    const now = { ...origin, last: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
-    fetchers.position(fetchers.began(stream, { ...round, origin: now }), topic, 0);
+    const now = { ...request, last: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
+    fetchers.position(fetchers.began(stream, { ...round, request: now }), topic, 0);
     producers.sent(stream, {
-      origin: now,
+      request: now,
       topic,
       partition: 0,
       acks: 1,

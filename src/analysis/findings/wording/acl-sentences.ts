@@ -1,8 +1,6 @@
 import { aclResourceMessage, grantMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { plainName } from '../../../contract/resource-text.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import {
   type Access,
   type Acl,
@@ -15,6 +13,8 @@ import {
   WILDCARD,
 } from '../../../protocol/schema/acls.ts';
 import { FIND_COORDINATOR, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
@@ -38,7 +38,7 @@ const SOME_ACLS = plain('the capture shows only some of the ACLs');
 export function refusalOf(model: Model, failure: Failure): Refusal | null {
   const access = refusedAccess(model, failure);
   if (access === null || (access.typeName === 'TOPIC' && failure.isForUnnamedTopic)) return null;
-  const { server, first } = failure.origin;
+  const { server, first } = failure.request;
   const acls = accessControlAt(model, server).aclsOn(access, { at: first });
   const ofOneUser = access.principal === null ? acls.filter((acl) => mismatchesOf(acl, access).join() === 'principal') : [];
   return { ...authorize(acls, access), failure, access, ofOneUser };
@@ -72,35 +72,35 @@ export function explainRefusal(model: Model, refusal: Refusal): Explanation {
   return acl === undefined ? explainNoMatch(model, refusal) : explainFailedAllow(model, refusal, acl);
 }
 
-function explainFailedAllow(model: Model, { failure: { origin, latest }, access }: Refusal, acl: Acl): Explanation {
+function explainFailedAllow(model: Model, { failure: { request, latest }, access }: Refusal, acl: Acl): Explanation {
   const explained = (fact: Message, probableCause?: Message) => ({
     acl,
     sentences: [message`an ACL ${grantMessage(acl)}`, fact],
     probableCause,
   });
-  const periods = accessControlAt(model, origin.server).acls.periodsOf(acl);
+  const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
   const isJustCreated = periods.some(
     ({ isChange, entry, first }) =>
-      isChange && entry !== null && elapsed(first, origin.first) >= 0 && elapsed(first, latest.first) < PROPAGATION_MILLIS,
+      isChange && entry !== null && elapsed(first, request.first) >= 0 && elapsed(first, latest.first) < PROPAGATION_MILLIS,
   );
   if (isJustCreated) return explained(message`it had just been created`, message`the broker had not applied the ACL yet`);
-  if (!periods.some(({ first }) => elapsed(first, origin.first) >= 0))
+  if (!periods.some(({ first }) => elapsed(first, request.first) >= 0))
     return explained(message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
-  return showsAllAclsOn(model, origin.server, access)
+  return showsAllAclsOn(model, request.server, access)
     ? explained(message`no listed ACL denies that`)
     : explained(SOME_ACLS, message`a DENY that the capture does not show overrides the ACL`);
 }
 
-function explainNoMatch(model: Model, { outcome, failure: { origin }, access, ofOneUser }: Refusal): Explanation {
-  const { acls } = accessControlAt(model, origin.server);
+function explainNoMatch(model: Model, { outcome, failure: { request }, access, ofOneUser }: Refusal): Explanation {
+  const { acls } = accessControlAt(model, request.server);
   if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
-  const isComplete = showsAllAclsOn(model, origin.server, access);
+  const isComplete = showsAllAclsOn(model, request.server, access);
   const caveat = !isComplete && SOME_ACLS;
   if (ofOneUser.length > 0) {
     const users = say.listed(ofOneUser.map(({ principal }) => say.principal(principal)));
     return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}`, caveat], probableCause: message`the client is another user` };
   }
-  const allows = acls.entriesAt({ at: origin.first }).filter(({ permission }) => permission === 'ALLOW');
+  const allows = acls.entriesAt({ at: request.first }).filter(({ permission }) => permission === 'ALLOW');
   const acl = nearestBy(allows, (each) => ({
     mismatches: mismatchesOf(each, access).length,
     names: [

@@ -5,14 +5,14 @@ import type { ConfigValue } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey, configKeys, isClientKey } from '../../../protocol/schema/config-keys.ts';
 import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { configsOfError } from '../../../protocol/schema/deciding-configs.ts';
 import { BROKER, codeName, configSources, TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Topic } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
@@ -54,11 +54,11 @@ export function withConfigValues(model: Model, finding: Finding): Finding {
  * the caller names it.
  */
 export function errorConfigSentences(model: Model, failures: NonEmpty<Failure>): Message[] {
-  const [{ origin, code }] = failures;
+  const [{ request, code }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
-  const place = { model, at: origin.last, server: origin.server };
+  const place = { model, at: request.last, server: request.server };
   const isTopicNamed = new Set(topics).size === 1;
-  return configsOfError(origin.apiKey, code).flatMap((key) => valueSentences(key, topics, place, isTopicNamed));
+  return configsOfError(request.apiKey, code).flatMap((key) => valueSentences(key, topics, place, isTopicNamed));
 }
 
 /**

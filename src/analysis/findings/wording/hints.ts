@@ -1,14 +1,14 @@
 import { nearest } from '../../../base/text/nearest.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf, DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
 import { configKey, configKeys, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../protocol/schema/configs/key-table.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerCount } from '../../entities/brokers.ts';
 import { type Failure, sameErrorsByName } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -42,23 +42,23 @@ export interface Hint {
 
 /** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
 export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hint | null {
-  const { code, origin, resource, details, broker, topic, group } = failure;
+  const { code, request, resource, details, broker, topic, group } = failure;
   const missing = missingCoordinator(model, failure);
   if (missing !== null) return { sentence: missingCoordinatorSentence(missing) };
-  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(model, failure);
+  if (code === COORDINATOR_NOT_AVAILABLE && request.apiKey === FIND_COORDINATOR) return coordinatorHint(model, failure);
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(model, group, last);
-  if (code === UNKNOWN_MEMBER_ID && origin.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
+  if (code === UNKNOWN_MEMBER_ID && request.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (code === INVALID_TIMESTAMP) return timestampHint(details.message, failure.first);
   if (resource === null) return null;
-  if (code === INVALID_TOPIC) return invalidNameHint(resource.name, origin.apiKey);
+  if (code === INVALID_TOPIC) return invalidNameHint(resource.name, request.apiKey);
   if (code === UNKNOWN_TOPIC && topic !== null) {
     const [byName] = failure.isForUnnamedTopic ? sameErrorsByName(model, failure) : [];
     return unknownTopicHint(model, byName?.topic ?? topic, failure.first, last);
   }
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
-  if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
+  if (request.apiKey !== DESCRIBE_CONFIGS) return null;
   if (code !== INVALID_REQUEST || resource.typeName === 'TOPIC') return null;
-  if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(broker, origin.server, resource.name);
+  if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(broker, request.server, resource.name);
   if (details.message !== null) return null;
   return {
     probableCause: message`the broker is too old for resources of this type`,
@@ -107,7 +107,7 @@ function assignorHint(model: Model, group: Group, at: PacketPosition): Hint | nu
 
 /** A broker creates the internal topic on demand, which fails while there are too few brokers (`AutoTopicCreationManager`). */
 function coordinatorHint(model: Model, failure: Failure): Hint | null {
-  const { server } = failure.origin;
+  const { server } = failure.request;
   const isForTransactions = failure.details.transactionalId !== null;
   // A share coordinator (KIP-932) has another internal topic.
   if (!isForTransactions && failure.group === null) return null;
@@ -147,16 +147,16 @@ function unknownTopicHint(model: Model, topic: Topic, first: PacketPosition, las
   const since = topic.stateOf(0)?.since;
   const latest = creationsAndDeletions(model)
     .get(topic)
-    ?.findLast(({ origin }) => isAfter(last, origin.first));
-  const isListedAgain = since !== undefined && latest !== undefined && isAfter(since, latest.origin.last);
+    ?.findLast(({ request }) => isAfter(last, request.first));
+  const isListedAgain = since !== undefined && latest !== undefined && isAfter(since, latest.request.last);
   if (latest?.kind === 'topic-deleted' && !isListedAgain) return { sentence: message`the topic had been deleted`, ofRefusalRow };
   const creation = creations(model).get(topic)?.at(-1);
-  if (creation && isAfter(creation.origin.first, last) && !(since && isAfter(first, since)))
+  if (creation && isAfter(creation.request.first, last) && !(since && isAfter(first, since)))
     return {
       sentence: message`the topic did not exist yet, and was created later`,
       ofRefusalRow: message`the topic did not exist yet: it was created later`,
     };
-  if (latest?.kind === 'topic-created' && elapsed(latest.origin.last, last) < PROPAGATION_MILLIS)
+  if (latest?.kind === 'topic-created' && elapsed(latest.request.last, last) < PROPAGATION_MILLIS)
     return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
   return {
     sentence: since

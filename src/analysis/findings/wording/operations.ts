@@ -8,8 +8,8 @@ import {
   quotaValueMessage,
 } from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Operation } from '../../entities/operations.ts';
 import type { AnyResource } from '../../entities/resources.ts';
@@ -29,14 +29,14 @@ const MAX_DESCRIBED = 4;
 
 /** One finding for the operations of each combination of client, principal, API and cluster. */
 export function operationFindings(model: Model, operations: readonly Operation[]): Finding[] {
-  const senderOf = ({ client, principal, apiKey, server }: Origin) => [client.serial, principal, apiKey, clusterIdOf(model, server)];
-  return grouped(operations, ({ origin }) => senderOf(origin)).map((own) => operationFinding(model, own));
+  const senderOf = ({ client, principal, apiKey, server }: RequestInfo) => [client.serial, principal, apiKey, clusterIdOf(model, server)];
+  return grouped(operations, ({ request }) => senderOf(request)).map((own) => operationFinding(model, own));
 }
 
 /** The finding for operations of one client in one cluster. */
 export function operationFinding(model: Model, operations: NonEmpty<Operation>): Finding {
-  const origins = operations.map(({ origin }) => origin);
-  return findingFrom(origins, {
+  const requests = operations.map(({ request }) => request);
+  return findingFrom(requests, {
     title: operationTitle(operations),
     text: [
       ...operationSentences(operations),
@@ -44,9 +44,9 @@ export function operationFinding(model: Model, operations: NonEmpty<Operation>):
       accessOutcomeSentence(model, operations),
     ],
     about: aboutOperations(operations),
-    ...spanOf(origins.map(({ first }) => first)),
+    ...spanOf(requests.map(({ first }) => first)),
     resource: resourceOfOperation(operations[0]),
-    subjects: operations.flatMap((each) => ('topic' in each ? [each, each.origin.first, each.topic] : [])),
+    subjects: operations.flatMap((each) => ('topic' in each ? [each, each.request.first, each.topic] : [])),
   });
 }
 
@@ -58,12 +58,12 @@ export function resourceOfOperation(operation: Operation): AnyResource {
 }
 
 export function aboutOperations(operations: NonEmpty<Operation>): About {
-  const [{ origin }] = operations;
+  const [{ request }] = operations;
   const topics = operations.flatMap((each) => ('topics' in each ? each.topics : []));
   const quotas = operations.filter((each) => each.kind === 'quota');
   return {
     ...resourcesOf([...operations.map(resourceOfOperation), ...topics]).about,
-    clients: [origin.client],
+    clients: [request.client],
     clientIds: namesInQuotas(quotas, 'client-id'),
     hosts: namesInQuotas(quotas, 'ip'),
   };
@@ -75,13 +75,13 @@ export function operationTitle(operations: NonEmpty<Operation>): Message {
 }
 
 function operationSentences(operations: NonEmpty<Operation>): Sentences {
-  const [{ origin }] = operations;
-  const actions = grouped(operations, (each) => ({ ...each, origin: null, topic: null, group: null }));
+  const [{ request }] = operations;
+  const actions = grouped(operations, (each) => ({ ...each, request: null, topic: null, group: null }));
   const described = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
   const others = actions.slice(described.length).flat().length;
   return [
     ...described.flatMap((alike, index) => [
-      message`${index === 0 ? say.actor(origin) : 'the client also'} ${phrasesOf(alike).predicate}`,
+      message`${index === 0 ? say.actor(request) : 'the client also'} ${phrasesOf(alike).predicate}`,
       'topics' in alike[0] && alike[0].moved && moveSentence(alike[0].moved),
     ]),
     others > 0 && message`the client made ${say.number(others)} more such changes`,
@@ -95,7 +95,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
   if (first === undefined) return null;
   const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
   const replacement = operations.length === 1 ? first.replacement() : undefined;
-  const times = operations.map(({ origin }) => origin.first);
+  const times = operations.map(({ request }) => request.first);
   if (replaced === 0 && replacement === undefined) return noFurtherChange(model, times);
   if (outcomes.some(({ target }) => target !== first.target))
     return message`${replaced} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
@@ -103,7 +103,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
   const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : plain('not set');
   const state = typeof end === 'boolean' ? message`the ACL ${end ? 'existed' : 'did not exist'}` : message`the quota was ${quota}`;
   if (replacement === undefined) return message`at the end of the capture, ${state}`;
-  const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.origin.first, replacement.first))}`;
+  const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.request.first, replacement.first))}`;
   return message`the change lasted ${held}, and at the end of the capture ${state}`;
 }
 

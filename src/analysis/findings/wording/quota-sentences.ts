@@ -28,15 +28,15 @@ const SOME_QUOTAS = plain('the capture shows only some of the quotas');
 
 /** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
 export function explainThrottle(model: Model, failure: Failure): Explanation {
-  const { origin } = failure;
-  const keys = quotaKeysOf(origin.apiKey);
+  const { request } = failure;
+  const keys = quotaKeysOf(request.apiKey);
   const [[quota, overridden] = [], [alternative] = []] = keys
-    .map((key) => quotasFor(model, origin, key))
+    .map((key) => quotasFor(model, request, key))
     .filter(({ length }) => length > 0);
-  const possible = quotasOfPossibleUsers(model, origin);
+  const possible = quotasOfPossibleUsers(model, request);
   if (possible.length > 0) return explainUnknownUser(model, failure, possible, quota);
   if (quota === undefined) return explainNoQuota(model, failure, keys);
-  const isCertain = showsAllQuotasBefore(model, origin, quota.key, quota);
+  const isCertain = showsAllQuotasBefore(model, request, quota.key, quota);
   return {
     sentences: [
       message`${quotaMessage(quota)} applies to the client, and is ${quotaValueMessage(quota)}`,
@@ -51,7 +51,7 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
 }
 
 /** `possible` are the quotas of the users that the client may be. They take precedence over `fallback`, which applies to other users. */
-function explainUnknownUser(model: Model, { origin }: Failure, possible: readonly Quota[], fallback: Quota | undefined) {
+function explainUnknownUser(model: Model, { request }: Failure, possible: readonly Quota[], fallback: Quota | undefined) {
   const first = possible[0] as Quota;
   const others = unique(possible, userOfQuota).slice(1);
   return {
@@ -61,25 +61,25 @@ function explainUnknownUser(model: Model, { origin }: Failure, possible: readonl
       others.length > 0 &&
         message`there are also quotas for ${say.plural(others.length, 'user')} ${say.listed(others.map((name) => typed('user', name ?? '')))}`,
       fallback && message`for a user without such a quota, ${quotaMessage(fallback)} applies, which is ${quotaValueMessage(fallback)}`,
-      !showsAllQuotasBefore(model, origin, (fallback ?? first).key, fallback) && SOME_QUOTAS,
+      !showsAllQuotasBefore(model, request, (fallback ?? first).key, fallback) && SOME_QUOTAS,
     ],
     quotas: fallback ? [first, fallback] : [first],
   };
 }
 
-function explainNoQuota(model: Model, { origin }: Failure, keys: readonly string[]) {
-  const { quotas } = accessControlAt(model, origin.server);
+function explainNoQuota(model: Model, { request }: Failure, keys: readonly string[]) {
+  const { quotas } = accessControlAt(model, request.server);
   if (quotas.targets.length + quotas.listings.length === 0) return { sentences: [], quotas: [] };
-  const client = quotaClientOf(model, origin);
+  const client = quotaClientOf(model, request);
   const reasonsOf = ({ entity, key }: Quota) => [
-    ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(origin.apiKey)}`]),
+    ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(request.apiKey)}`]),
     ...entity.flatMap((part) => entityMismatch(part, client)),
   ];
-  const nearest = nearestBy(quotas.entriesAt({ at: origin.last }), (quota) => ({
+  const nearest = nearestBy(quotas.entriesAt({ at: request.last }), (quota) => ({
     mismatches: reasonsOf(quota).length,
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));
-  const isCertain = keys.every((key) => showsAllQuotasBefore(model, origin, key, undefined));
+  const isCertain = keys.every((key) => showsAllQuotasBefore(model, request, key, undefined));
   return {
     sentences: [
       isCertain

@@ -4,9 +4,9 @@
 import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { brokersOf, type Failure, seriesOf } from '../../entities/failures.ts';
 import { dataPathApis } from '../../inference/requests/triage.ts';
@@ -45,7 +45,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
     const refusing = sizeErrors.has(failure.code) ? brokersOf(model, [failure]) : [brokerAt(model, failure.latest.server)];
     return broker && !refusing.includes(broker) ? broker : [];
   });
-  const clients = say.plural(unique(failures, ({ origin }) => origin.client).length, 'client');
+  const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');
   if (otherBrokers.length > 0) return message`the ${clients} then succeeded at ${say.brokers(otherBrokers)} instead`;
   const millis = Math.max(0, elapsed(last, spanOf(successes).last));
   return message`the errors stopped, and a comparable request succeeded ${Number.isNaN(millis) ? [] : message`${say.duration(millis)} `}later`;
@@ -61,7 +61,7 @@ export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: 
   if (unrecovered.length < latest.length) return plain('only some of these requests are known to have succeeded later');
   const { last } = spanOf(failures);
   // Admin requests aren't repeated until they succeed.
-  const isRetried = dataPathApis.has(failures[0].origin.apiKey);
+  const isRetried = dataPathApis.has(failures[0].request.apiKey);
   // A client that retries, but not here, may have succeeded at a broker that isn't captured, or with a new topic id.
   const mayHaveMovedOn = isRetried && elapsed(last, end) > RECOVERY_MILLIS;
   const needsRejoin = rejoinErrors.has(failures[0].code);

@@ -1,6 +1,6 @@
 import { countWhile } from '../../../base/collections.ts';
-import { compareTimes, elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from '../../entities/brokers.ts';
 import { derived, type Model } from '../../model/model.ts';
 import type { Outage } from './outages.ts';

@@ -1,7 +1,7 @@
 import { indexed } from '../../../base/collections.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
@@ -44,10 +44,10 @@ const offlinePeriods = derived((model) => {
 
 /** Null unless the capture shows the partition count of the internal topic, and the partition without a leader during the errors. */
 export function missingCoordinator(model: Model, failure: Failure): MissingCoordinator | null {
-  const { code, origin, group, first, last } = failure;
+  const { code, request, group, first, last } = failure;
   const id = group?.id ?? transactionalIdOf(failure);
   if (!coordinatorErrors.has(code) || id === null || PSEUDONYM.test(id)) return null;
-  const topic = topicAt(model, group ? '__consumer_offsets' : '__transaction_state', origin.server);
+  const topic = topicAt(model, group ? '__consumer_offsets' : '__transaction_state', request.server);
   if (topic.partitionCount === null) return null;
   const partition = topic.partition(partitionFor(id, topic.partitionCount));
   const { state } =

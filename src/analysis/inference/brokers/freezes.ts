@@ -1,8 +1,8 @@
 import { indexed, lastWhere, unique } from '../../../base/collections.ts';
-import { elapsed, leastElapsed, spanOf } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, leastElapsed, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
@@ -22,7 +22,7 @@ export interface Freeze extends Silence {
 /** The waits, except those whose end (a response or a close) the capture may have missed. */
 export const coveredWaits = derived((model) =>
   waits(model).filter(
-    ({ outcome, origin, until }) => outcome === 'late' || (wouldShowClosing(model) && wouldShowResponse(model, origin, until)),
+    ({ outcome, request, until }) => outcome === 'late' || (wouldShowClosing(model) && wouldShowResponse(model, request, until)),
   ),
 );
 
@@ -33,24 +33,24 @@ export const coveredWaits = derived((model) =>
 export function* freezes(model: Model): Generator<Freeze> {
   const long = indexed(
     coveredWaits(model).filter(({ millis }) => millis >= SILENCE_MILLIS),
-    ({ origin }) => origin.server,
+    ({ request }) => request.server,
   );
   for (const [server, silences] of indexed(model.servers.silences(), (each) => each.server)) {
     // Group the waits by the silence in which they spent their last seconds.
     const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
     for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
-      const waiting = all.filter(({ origin }) => elapsed(origin.first, silence?.to ?? model.capture.end) >= SILENCE_MILLIS);
-      const firstRequest = waiting[0]?.origin.first;
+      const waiting = all.filter(({ request }) => elapsed(request.first, silence?.to ?? model.capture.end) >= SILENCE_MILLIS);
+      const firstRequest = waiting[0]?.request.first;
       if (!silence || !firstRequest) continue;
       const first = spanOf([firstRequest, silence.from ?? firstRequest]).last;
       // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
-      const isSure = waiting.some(({ outcome, origin }) => outcome !== 'overdue' || origin.apiKey !== FETCH);
+      const isSure = waiting.some(({ outcome, request }) => outcome !== 'overdue' || request.apiKey !== FETCH);
       const hasDecodedTraffic = model.servers.of(server).apis.size > 0;
       // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
       const isAtFault =
         (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
         (silence.from === null && isrExits(model, server, first, silence.to).length > 0);
-      const areSeveral = unique(waiting, ({ origin }) => origin.endpoint).length > 1;
+      const areSeveral = unique(waiting, ({ request }) => request.endpoint).length > 1;
       const isCovered = silence.from === null || silence.to === null || wouldShow(model, { server }, first, silence.to);
       yield {
         ...silence,

@@ -1,11 +1,11 @@
 import { countWhile, indexed, interned, maxOf } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { compareTimes, elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerCount, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import { knownPartitions, partitionHistories } from '../../entities/replicas.ts';
 import { flowsByClient, type Partition, type Topic } from '../../entities/topics.ts';
@@ -95,7 +95,7 @@ function replicaCounts(model: Model, topic: Topic) {
 const followedProducers = derived(() => new Map<Client, boolean | null>());
 
 /** Whether the partitions to which a request writes have followers; null if the capture doesn't show that. */
-export function hasFollowers(model: Model, { apiKey, client }: Origin): boolean | null {
+export function hasFollowers(model: Model, { apiKey, client }: RequestInfo): boolean | null {
   // Kafka's own topics are rarely listed, and have three replicas by default.
   if (apiKey !== PRODUCE) return brokerCount(model) > 1 || null;
   return interned(followedProducers(model), client, () => {

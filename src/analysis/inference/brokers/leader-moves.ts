@@ -1,5 +1,5 @@
-import { inOrder } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { inOrder } from '../../../request/instants.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { LeaderState } from '../../entities/leaders.ts';
 import { partitionHistories } from '../../entities/replicas.ts';

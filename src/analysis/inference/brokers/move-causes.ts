@@ -1,7 +1,7 @@
 import { indexed } from '../../../base/collections.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
@@ -23,7 +23,7 @@ export function causesOfMoves(model: Model): Map<LeaderMove, Outage | PacketPosi
   for (const move of leaderMoves(model)) {
     const { partition, from, to } = move;
     const outage = outageBehind(model, from.leader, to);
-    const requested = planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first;
+    const requested = planned.get(partition.topic)?.findLast(({ request }) => isAfter(to.since, request.first))?.request.first;
     // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
     const wasAskedFirst = outage && requested && isAfter(outage.first, to.since) && elapsed(requested, to.since) < PROPAGATION_MILLIS;
     const cause = wasAskedFirst ? requested : (outage ?? requested);

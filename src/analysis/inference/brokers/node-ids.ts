@@ -1,5 +1,5 @@
 import { indexed } from '../../../base/collections.ts';
-import type { Server } from '../../../origin/server.ts';
+import type { Server } from '../../../request/server.ts';
 import { brokerAt, identifyServers } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
 import { outages } from './outages.ts';

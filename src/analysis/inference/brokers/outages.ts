@@ -1,9 +1,9 @@
 import { indexed, interned, lastWhere } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
-import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
@@ -277,7 +277,7 @@ function silentFollowers(model: Model, known: readonly Outage[]): Outage[] {
 
 /** The outages that the silences of followers would be, if nothing else in the capture explains them. */
 function* suspectedFollowers(model: Model, known: Intervals<Outage>): Generator<Outage> {
-  const byEndpoint = indexed(waits(model), ({ origin }) => origin.endpoint);
+  const byEndpoint = indexed(waits(model), ({ request }) => request.endpoint);
   for (const { nodeId, lastFetch, to } of model.servers.followerSilences()) {
     const { server: seenAt, last: first } = lastFetch;
     const hadBegun = (each: Outage) => !(leastElapsed(first, each.first) > EARLY_MILLIS);
@@ -291,7 +291,7 @@ function* suspectedFollowers(model: Model, known: Intervals<Outage>): Generator<
     // If the follower's last Fetch is itself waiting for a response, the leader is the silent one.
     const isWaiting = byEndpoint
       .get(lastFetch.endpoint)
-      ?.some(({ origin, millis }) => origin.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
+      ?.some(({ request, millis }) => request.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
     if (!isWaiting) yield { kind: hasClosed ? 'stopped' : 'unresponsive', nodeId, servers: [], seenAt, first, back: to, stops: [] };
   }
 }
@@ -306,7 +306,10 @@ function delayTest(model: Model, known: Intervals<Outage>): (silence: Outage) =>
     const { first, back, seenAt } = silence;
     const exit = isrExitOf(model, silence);
     const inIsrMillis = Math.min(elapsed(first, back ?? model.capture.end), ISR_MILLIS, exit === null ? ISR_MILLIS : elapsed(first, exit));
-    const wait = lastWhere(heldByCluster.get(clusterIdOf(model, seenAt)) ?? [], ({ origin }) => elapsed(first, origin.first) < inIsrMillis);
+    const wait = lastWhere(
+      heldByCluster.get(clusterIdOf(model, seenAt)) ?? [],
+      ({ request }) => elapsed(first, request.first) < inIsrMillis,
+    );
     return wait !== undefined && isDelayedBy(model, silence, wait);
   };
 }
@@ -349,23 +352,23 @@ export function outageAt(
 
 /** The outage that explains a wait. An outage of the server itself is preferred to that of a follower. */
 function outageDelaying(model: Model, all: Intervals<Outage>, wait: Wait): Outage | undefined {
-  const span = interval(wait.origin.first, wait.until);
+  const span = interval(wait.request.first, wait.until);
   const fits = (outage: Outage) => isDelayedBy(model, outage, wait);
-  return all.findLast(span, (outage) => outage.servers.includes(wait.origin.server) && fits(outage)) ?? all.findLast(span, fits);
+  return all.findLast(span, (outage) => outage.servers.includes(wait.request.server) && fits(outage)) ?? all.findLast(span, fits);
 }
 
 /**
  * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
  * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
  */
-function isCertain(model: Model, { outcome, origin, until }: Wait): boolean {
-  const connection = connectionOf(model, origin);
+function isCertain(model: Model, { outcome, request, until }: Wait): boolean {
+  const connection = connectionOf(model, request);
   const isAtEdge = outcome === 'overdue' || (connection?.attempts === 0 && connection.serverBytes === 0);
-  return isAtEdge ? !lacksPackets(model) : wouldShowResponse(model, origin, until);
+  return isAtEdge ? !lacksPackets(model) : wouldShowResponse(model, request, until);
 }
 
-function isDelayedBy(model: Model, outage: Outage, { origin, needsIsr, until, millis }: Wait): boolean {
-  const { server, first } = origin;
+function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: Wait): boolean {
+  const { server, first } = request;
   // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
   const processingStart = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
   if (![first, processingStart].some((at) => isDuring(model, outage, server, at))) return false;
@@ -374,7 +377,7 @@ function isDelayedBy(model: Model, outage: Outage, { origin, needsIsr, until, mi
   if (!needsIsr || outage.kind === 'shutdown' || !(elapsed(outage.first, first) < ISR_MILLIS)) return false;
   const exit = isrExitOf(model, outage);
   const hadLeftIsr = elapsed(exit, outage.first) > 0 || elapsed(exit, first) > 0;
-  return !hadLeftIsr && hasFollowers(model, origin) !== false;
+  return !hadLeftIsr && hasFollowers(model, request) !== false;
 }
 
 const isrExits = derived(() => new Map<Outage, PacketPosition | null>());
@@ -394,7 +397,7 @@ export const waitsByCause = derived((model) => {
   const outageOf = (wait: Wait) => outageDelaying(model, outagesByTime(model), wait);
   const isConfirmed = (wait: Wait) => (wait.outcome === 'late' ? outageOf(wait) !== undefined : outageOf(wait)?.kind === 'unresponsive');
   const proven = coveredWaits(model).filter((wait) => isCertain(model, wait) || isConfirmed(wait));
-  return indexed(proven, (wait) => outageOf(wait) ?? wait.origin.server);
+  return indexed(proven, (wait) => outageOf(wait) ?? wait.request.server);
 });
 
 /** The connections that outages closed or refused. */

@@ -1,5 +1,5 @@
 import { indexed, type NonEmpty } from '../../../base/collections.ts';
-import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../origin/timings.ts';
+import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
 import { derived } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';

@@ -1,7 +1,7 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
-import { elapsed, type Span } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
-import { EARLY_MILLIS } from '../../../origin/timings.ts';
+import { elapsed, type Span } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import { type ReplicationLink, SLOW_FOLLOWER_MILLIS, type SlowPeriod } from '../../model/confirmations.ts';
@@ -39,11 +39,11 @@ export interface SlowFollower extends FollowerPace, Span {
 export const slowFollowers = derived((model): SlowFollower[] => {
   const periods = model.confirmations.slowPeriods.all();
   const byTime = new Intervals(periods, ({ first, last }) => interval(first, last));
-  const links = indexed(model.confirmations.links.values(), ({ origin }) => origin.server);
+  const links = indexed(model.confirmations.links.values(), ({ request }) => request.server);
   return periods.flatMap(({ link, first, last, delays, slowCount }) => {
     const own = paceOf(model, link, delays);
     if (!(elapsed(first, last) >= MIN_PERIOD_MILLIS && own.delayMillis >= SLOW_FOLLOWER_MILLIS)) return [];
-    const { server } = link.origin;
+    const { server } = link.request;
     const simultaneous = indexed(byTime.overlapping(interval(first, last)), (period) => period.link);
     const others = (links.get(server) ?? [])
       .filter((other) => other.nodeId !== link.nodeId && !other.delays.isEmpty)
@@ -52,18 +52,18 @@ export const slowFollowers = derived((model): SlowFollower[] => {
     const leader = brokerAt(model, server);
     // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
     const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
-    const isThroughout = link.current?.first === first && elapsed(link.origin.last, first) < EARLY_MILLIS;
+    const isThroughout = link.current?.first === first && elapsed(link.request.last, first) < EARLY_MILLIS;
     return own.delayMillis >= TIMES_SLOWER * usualMillis
       ? { ...own, leader, link, first, last, count: slowCount, isThroughout, others }
       : [];
   });
 });
 
-function paceOf(model: Model, { nodeId, origin }: ReplicationLink, delays: CoarseLatency): FollowerPace {
+function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: CoarseLatency): FollowerPace {
   return {
-    broker: brokerWithId(model, nodeId, origin.server),
+    broker: brokerWithId(model, nodeId, request.server),
     delayMillis: delays.percentiles()?.p50 ?? Number.NaN,
-    path: paths(model).get(pathKey({ client: origin.endpoint, server: origin.server })),
+    path: paths(model).get(pathKey({ client: request.endpoint, server: request.server })),
   };
 }
 
@@ -82,7 +82,7 @@ function shortestRoundTrip(model: Model, { servers }: Broker): number {
 
 /** Whether a server is a listener of the leader. The listener for followers may never be advertised, which leaves only its host to go by. */
 export function isLeader({ leader, link }: SlowFollower, server: Server): boolean {
-  return leader.nodeId === null ? server.host === link.origin.server.host : leader.servers.includes(server);
+  return leader.nodeId === null ? server.host === link.request.server.host : leader.servers.includes(server);
 }
 
 /** Whether the TCP round trip accounts for most of a follower's delay. */
@@ -97,8 +97,8 @@ const slowByTime = derived((model) => new Intervals(slowFollowers(model), ({ fir
  * slow periods if its delay accounts for at least half of their median.
  */
 export function waitsByFollower(model: Model, waits: readonly Wait[]) {
-  const periodOf = ({ needsIsr, origin, until }: Wait) =>
-    needsIsr ? slowByTime(model).findLast(interval(origin.first, until), (period) => isLeader(period, origin.server)) : undefined;
+  const periodOf = ({ needsIsr, request, until }: Wait) =>
+    needsIsr ? slowByTime(model).findLast(interval(request.first, until), (period) => isLeader(period, request.server)) : undefined;
   const explained = new Map<Wait, Broker>();
   for (const [period, during] of indexed(waits, periodOf)) {
     const median = during.map(({ millis }) => millis).sort((one, other) => one - other)[during.length >> 1] ?? 0;

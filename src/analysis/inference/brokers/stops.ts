@@ -1,10 +1,10 @@
 import { countWhile, indexed, lastWhere } from '../../../base/collections.ts';
-import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
-import { EARLY_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
+import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { type Connection, connectionOf, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -47,7 +47,7 @@ export interface Stop extends Closure {
    */
   readonly handover: PacketPosition | null;
   /** The requests that were in flight when the connections closed. */
-  readonly cutOff: readonly Origin[];
+  readonly cutOff: readonly RequestInfo[];
   /** The broker served Produce or Fetch until the stop, and had not left any ISR. */
   readonly wasBusy: boolean;
   /** The broker stayed in an ISR, or it was busy and redirected no client to another leader, although the capture would have shown that. */
@@ -97,13 +97,13 @@ function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
 
 const history = derived((model) => ({
   unanswered: indexed(
-    model.connections.unanswered.all().flatMap(({ origin, isEndedByClose }) => (isEndedByClose ? origin : [])),
-    (origin) => connectionOf(model, origin),
+    model.connections.unanswered.all().flatMap(({ request, isEndedByClose }) => (isEndedByClose ? request : [])),
+    (request) => connectionOf(model, request),
   ),
   /** The connections that ended with a late response. When a cut path is restored, the client's FIN may arrive before the server's. */
   endedLate: new Set(
-    model.connections.late.all().flatMap(({ origin, until }) => {
-      const connection = connectionOf(model, origin);
+    model.connections.late.all().flatMap(({ request, until }) => {
+      const connection = connectionOf(model, request);
       return connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS ? connection : [];
     }),
   ),

@@ -1,9 +1,9 @@
 import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { compareTimes, elapsed } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { isSamePacket } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
@@ -22,7 +22,7 @@ export interface Wait extends Omit<LateResponse, 'until'> {
 
 const everyWait = derived(allWaits);
 
-const byFault = derived((model) => indexed(everyWait(model), ({ origin, until, millis }) => faultBehind(model, origin, until, millis)));
+const byFault = derived((model) => indexed(everyWait(model), ({ request, until, millis }) => faultBehind(model, request, until, millis)));
 
 /** The waits for which the broker is responsible, because no network fault explains them. Sorted by start time. */
 export function waits(model: Model): Wait[] {
@@ -35,50 +35,50 @@ export function waitsByFault(model: Model): [PathFault, NonEmpty<Wait>][] {
 }
 
 /** The requests in flight that had waited so long at the end that a client may time out. Tables count them as unanswered. */
-export const overdueOrigins = derived((model) =>
-  everyWait(model).flatMap(({ origin, outcome, millis }) => (outcome === 'overdue' && millis >= TIMEOUT_MILLIS ? origin : [])),
+export const requestsOverdue = derived((model) =>
+  everyWait(model).flatMap(({ request, outcome, millis }) => (outcome === 'overdue' && millis >= TIMEOUT_MILLIS ? request : [])),
 );
 
-const overdueByEndpoint = derived((model) => indexed(overdueOrigins(model), ({ endpoint }) => endpoint));
+const overdueByEndpoint = derived((model) => indexed(requestsOverdue(model), ({ endpoint }) => endpoint));
 
-export function isOverdue(model: Model, { endpoint, first }: Origin): boolean {
+export function isOverdue(model: Model, { endpoint, first }: RequestInfo): boolean {
   return (overdueByEndpoint(model).get(endpoint) ?? []).some((each) => isSamePacket(each.first, first));
 }
 
 function allWaits(model: Model): Wait[] {
   const { late, unanswered } = model.connections;
-  const withoutResponse = unanswered.all().flatMap(({ origin, isEndedByClose, allowedWait, behind, answeredAt, isSentWhole }): Wait[] => {
-    const connection = connectionOf(model, origin);
+  const withoutResponse = unanswered.all().flatMap(({ request, isEndedByClose, allowedWait, behind, answeredAt, isSentWhole }): Wait[] => {
+    const connection = connectionOf(model, request);
     const isGivenUp = isEndedByClose && connection?.endedBy === 'client';
-    if (!isSentWhole || !(isGivenUp || origin.responseState === 'in-flight')) return [];
-    const until = isGivenUp ? connection.ended : pendingUntil(model, origin);
+    if (!isSentWhole || !(isGivenUp || request.responseState === 'in-flight')) return [];
+    const until = isGivenUp ? connection.ended : pendingUntil(model, request);
     // A broker processes one request per connection at a time (`SocketServer`), so the time behind an earlier request doesn't count.
     const queuedMillis = Math.max(
       0,
-      elapsed(origin.first, answeredAt) || 0,
-      behind ? behind.allowedWait.allowedMillis - elapsed(behind.origin.first, origin.first) : 0,
+      elapsed(request.first, answeredAt) || 0,
+      behind ? behind.allowedWait.allowedMillis - elapsed(behind.request.first, request.first) : 0,
     );
-    const millis = elapsed(origin.first, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(model, origin);
+    const millis = elapsed(request.first, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(model, request);
     const { needsIsr } = behind?.allowedWait ?? allowedWait;
-    const broker = brokerAt(model, origin.server);
-    return millis > 0 ? [{ origin, broker, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
+    const broker = brokerAt(model, request.server);
+    return millis > 0 ? [{ request, broker, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
   });
   const answered = late
     .all()
-    .filter(({ origin, millis }) => millis > 2 * mutedMillis(model, origin))
-    .map((each): Wait => ({ ...each, broker: brokerAt(model, each.origin.server), outcome: 'late' }));
-  return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+    .filter(({ request, millis }) => millis > 2 * mutedMillis(model, request))
+    .map((each): Wait => ({ ...each, broker: brokerAt(model, each.request.server), outcome: 'late' }));
+  return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.request.first, other.request.first));
 }
 
 const throttles = derived((model) =>
   indexed(
     failuresOf(model).filter(({ code }) => code === THROTTLED),
-    ({ origin }) => origin.client,
+    ({ request }) => request.client,
   ),
 );
 
 /** How long the broker may have muted the connection: it doesn't read from a client while throttling it (KIP-219). */
-function mutedMillis(model: Model, { client, first }: Origin): number {
+function mutedMillis(model: Model, { client, first }: RequestInfo): number {
   const isAround = (each: Failure) =>
     elapsed(first, each.first) < each.longestThrottleMillis && elapsed(each.last, first) < each.longestThrottleMillis;
   return maxOf(throttles(model).get(client)?.filter(isAround) ?? [], (each) => each.longestThrottleMillis);

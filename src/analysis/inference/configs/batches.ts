@@ -1,6 +1,6 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
-import { elapsed } from '../../../origin/instants.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
 

@@ -3,11 +3,11 @@ import { type ConfigChange, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect, type Resou
 import type { ConfigValue } from '../../../configs/values.ts';
 import { countUntil, isAccepted, isCreation } from '../../../configs/writes.ts';
 import { type Message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { canonical, isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { positionsOf } from '../../entities/positions.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
@@ -67,7 +67,7 @@ function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, model
   const delays =
     resetsByTopic(model)
       .get(topicOfConfig(model, { resource, server }))
-      ?.map(({ reset }) => elapsed(at, reset?.origin.last ?? null)) ?? [];
+      ?.map(({ reset }) => elapsed(at, reset?.request.last ?? null)) ?? [];
   return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
 }
 

@@ -1,10 +1,10 @@
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
+import type { Server } from '../../../request/server.ts';
 import type { Model } from '../../model/model.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { grouped } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/writes.ts';
-import { isAfter } from '../../../origin/instants.ts';
+import { isAfter } from '../../../request/instants.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';
 

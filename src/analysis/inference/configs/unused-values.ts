@@ -1,9 +1,9 @@
 import { caveatOf } from '../../../configs/caveats.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { apiKeysOf, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { CLIENT_METRICS } from '../../../protocol/schema/enums.ts';
+import type { Server } from '../../../request/server.ts';
 import type { Model } from '../../model/model.ts';
 
 const telemetryApis = [...apiKeysOf('GetTelemetrySubscriptions', 'PushTelemetry')];

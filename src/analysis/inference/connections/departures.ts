@@ -1,5 +1,5 @@
-import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type Connection, connectionOf } from '../../entities/connections.ts';
 import type { Member } from '../../model/members.ts';
 import { derived, type Model } from '../../model/model.ts';

@@ -1,4 +1,4 @@
-import { inOrder } from '../../../origin/instants.ts';
+import { inOrder } from '../../../request/instants.ts';
 import type { Exposure } from '../../model/connections.ts';
 import type { Model } from '../../model/model.ts';
 

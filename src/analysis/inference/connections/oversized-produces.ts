@@ -1,5 +1,5 @@
 import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { derived, type Model } from '../../model/model.ts';
 
 /** A smaller difference in size may be a coincidence. */
@@ -16,16 +16,16 @@ export interface OversizedProduces {
 const lastProduces = derived(({ connections }) =>
   indexed(
     [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0'),
-    ({ origin }) => origin.client,
+    ({ request }) => request.client,
   ),
 );
 
 /** Null unless all of `closing` are far larger than all other such requests that are known. */
-export function oversizedProduces(model: Model, closing: readonly Origin[]): OversizedProduces | null {
-  const origins = new Set(closing);
+export function oversizedProduces(model: Model, closing: readonly RequestInfo[]): OversizedProduces | null {
+  const requests = new Set(closing);
   const all = [...new Set(closing.map(({ client }) => client))].flatMap((client) => lastProduces(model).get(client) ?? []);
-  const sizes = all.flatMap(({ origin, bytes }) => (origins.has(origin) ? bytes : []));
+  const sizes = all.flatMap(({ request, bytes }) => (requests.has(request) ? bytes : []));
   const others = sumOf(all, ({ earlier }) => earlier + 1) - sizes.length;
-  const largestOtherBytes = maxOf(all, ({ origin, bytes, earlierBytes }) => Math.max(earlierBytes, origins.has(origin) ? 0 : bytes));
+  const largestOtherBytes = maxOf(all, ({ request, bytes, earlierBytes }) => Math.max(earlierBytes, requests.has(request) ? 0 : bytes));
   return others > 0 && sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes) ? { sizes, others, largestOtherBytes } : null;
 }

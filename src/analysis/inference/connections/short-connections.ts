@@ -1,8 +1,8 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { uint16 } from '../../../base/wire/bytes.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';

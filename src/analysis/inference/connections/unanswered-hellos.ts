@@ -1,6 +1,6 @@
 import { indexed } from '../../../base/collections.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
+import type { Server } from '../../../request/server.ts';
 import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';

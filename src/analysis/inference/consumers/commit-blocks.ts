@@ -111,7 +111,7 @@ const lastRequests = derived((model) => {
 /** When the last member that was gone before `owner` joined sent its last request; 0 if there is none. */
 function predecessorEnd(model: Model, { group }: CommittedOffset, owner: Member | null): number {
   if (!owner?.isNew) return 0;
-  return lastWhere(lastRequests(model).get(group) ?? [], (time) => time < secondsOf(owner.origin.first)) ?? 0;
+  return lastWhere(lastRequests(model).get(group) ?? [], (time) => time < secondsOf(owner.request.first)) ?? 0;
 }
 
 /** When the consumer had committed all records that a partition had at `time`; infinite if it never had. */

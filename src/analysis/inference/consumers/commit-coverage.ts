@@ -1,7 +1,7 @@
 import { indexed, interned, lastWhere, type NonEmpty } from '../../../base/collections.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import { IDLE_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { IDLE_MILLIS } from '../../../request/timings.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
@@ -41,7 +41,7 @@ function hasOwnedSince(model: Model, { member, partition }: CommittedOffset, own
   if (secondsOf(owner.steadySince) <= secondsOf(since)) return true;
   if (member !== owner || secondsOf(owner.connectedSince) > secondsOf(since)) return false;
   const keeps = (each: Participant) => interned(assignments(model), each, () => new Set(assignedPartitions(model, each))).has(partition);
-  return (participantsByMember(model).get(owner) ?? []).every((each) => !isAfter(each.origin.last, since) || keeps(each));
+  return (participantsByMember(model).get(owner) ?? []).every((each) => !isAfter(each.request.last, since) || keeps(each));
 }
 
 /** Whether the capture would show further requests of the consumer. They also vanish from a capture when its coordinator moves or stops. */

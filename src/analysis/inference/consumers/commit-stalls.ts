@@ -130,8 +130,8 @@ function stateOfGroup(model: Model, committedOffsets: NonEmpty<CommittedOffset>)
   const topics = new Set(committedOffsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
   const isEmpty = members.every((member) => isGone(model, member));
   const hasUnknownAssignment = members.some(
-    ({ isNew, assignment, origin, latest }) =>
-      !isNew && assignment === null && secondsOf(latest.last) - secondsOf(origin.first) >= MIN_STALL_SECONDS,
+    ({ isNew, assignment, request, latest }) =>
+      !isNew && assignment === null && secondsOf(latest.last) - secondsOf(request.first) >= MIN_STALL_SECONDS,
   );
   return {
     isEmpty,

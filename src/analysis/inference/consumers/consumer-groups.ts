@@ -1,5 +1,5 @@
 import { interned, unique } from '../../../base/collections.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { assignedPartitions, subscribedTopics, topicsOfMember } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
@@ -11,8 +11,8 @@ import { adminOperations } from '../requests/operations.ts';
 
 /** The first commit of each client that is not a member of the group: a consumer that calls `assign()`, or a tool that resets offsets. */
 export const commitsWithoutJoining = derived((model) => {
-  const resets = new Set<Origin>(adminOperations(model).map(({ origin }) => origin));
-  return operationsOf(model).flatMap((each) => (each.kind === 'offsets-set' ? { ...each, isReset: resets.has(each.origin) } : []));
+  const resets = new Set<RequestInfo>(adminOperations(model).map(({ request }) => request));
+  return operationsOf(model).flatMap((each) => (each.kind === 'offsets-set' ? { ...each, isReset: resets.has(each.request) } : []));
 });
 
 /**
@@ -20,11 +20,11 @@ export const commitsWithoutJoining = derived((model) => {
  * with one client id on one host are in different groups. A topic that the capture has only by its id may be any of those whose id it
  * doesn't show.
  */
-export function groupsOfFlow(model: Model, { role, origin, topic, group }: Flow): Group[] {
-  const named = role === 'consumer' ? groupsByConsumer(model).get(keyOf(origin.client, topic)) : undefined;
+export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow): Group[] {
+  const named = role === 'consumer' ? groupsByConsumer(model).get(keyOf(request.client, topic)) : undefined;
   const known = [...new Set([...(group ? [group] : []), ...(named ?? [])])];
   const mayBeNamed = known.length === 0 && role === 'consumer' && topic.isUnnamed;
-  return mayBeNamed ? [...(groupsByConsumer(model).get(keyOf(origin.client, null)) ?? [])] : known;
+  return mayBeNamed ? [...(groupsByConsumer(model).get(keyOf(request.client, null)) ?? [])] : known;
 }
 
 /** A `topic` of null stands for all topics whose id is unknown. */
@@ -45,6 +45,6 @@ const groupsByConsumer = derived((model) => {
     add(member.latest.client, groupOfMember(model, member), subscribedTopics(model, known) ?? assigned);
   }
   for (const { member, group, topic } of committedOffsetsOf(model)) if (member !== null) add(member.latest.client, group, [topic]);
-  for (const { origin, group, topics, isReset } of commitsWithoutJoining(model)) if (!isReset) add(origin.client, group, topics);
+  for (const { request, group, topics, isReset } of commitsWithoutJoining(model)) if (!isReset) add(request.client, group, topics);
   return groups;
 });

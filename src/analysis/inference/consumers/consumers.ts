@@ -18,8 +18,8 @@ export const RESTART_SECONDS = 60;
 export const MAX_UNSEEN_MARKERS = 2;
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
-export function consumerKey({ origin, partition }: Reading): string {
-  return `${origin.client.serial} ${partition.index} ${partition.topic.likely.serial}`;
+export function consumerKey({ request, partition }: Reading): string {
+  return `${request.client.serial} ${partition.index} ${partition.topic.likely.serial}`;
 }
 
 const assigneesByGroup = derived(() => new Map<Group, Map<Partition, Member>>());
@@ -46,17 +46,17 @@ function assigneesOf(model: Model, group: Group): Map<Partition, Member> {
  * Whether the log grew, in the middle third of a period, at the broker that a consumer fetched it from. If so, the consumer had no reason
  * to switch to another broker.
  */
-export function grewAt({ origin, partition }: FetchPosition, from: number, to: number): boolean {
+export function grewAt({ request, partition }: FetchPosition, from: number, to: number): boolean {
   const third = (to - from) / 3;
   // Compare hosts, because producers may use another listener of the broker, and the capture may not show its node id.
   return partition.logsByServer.some(
-    ({ server, highWatermark }) => server.host === origin.server.host && highWatermark.at(from + third) !== highWatermark.at(to - third),
+    ({ server, highWatermark }) => server.host === request.server.host && highWatermark.at(from + third) !== highWatermark.at(to - third),
   );
 }
 
 export const withSharedId = derived((model) => {
   const namesakes = [...memberships(model).values()].flatMap(({ members }) => [
-    ...indexed(members, ({ origin }) => origin.client.id).values(),
+    ...indexed(members, ({ request }) => request.client.id).values(),
   ]);
   return new Set(namesakes.filter(({ length }) => length > 1).flat());
 });

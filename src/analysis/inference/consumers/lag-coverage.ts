@@ -1,6 +1,6 @@
 import { indexed, maxOf } from '../../../base/collections.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { rebalanceApis } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import { topicsOfMember } from '../../entities/assignments.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
@@ -64,8 +64,8 @@ function commitsVisibleUntil(model: Model, lag: CommittedOffset, end: number): n
   if (isCapturedAtCoordinator(model, lag)) return end;
   if (member !== null) return memberVisibleUntil(member, end);
   if (lag.member !== null || lag.committer === null) return 0;
-  return maxOf(fetchesByConsumer(model).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ origin }) =>
-    secondsOf(origin.last),
+  return maxOf(fetchesByConsumer(model).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ request }) =>
+    secondsOf(request.last),
   );
 }
 
@@ -91,7 +91,7 @@ function possibleOwner(model: Model, { member }: CommittedOffset): Member | null
 }
 
 function memberVisibleUntil(member: Member, end: number): number {
-  const goneAt = member.fencedAt ?? member.end?.origin.last;
+  const goneAt = member.fencedAt ?? member.end?.request.last;
   if (goneAt !== undefined) return secondsOf(goneAt);
   // A silent member keeps its partitions for its session timeout, but another process may replace a static member at once (KIP-345).
   const silenceMillis = member.sessionTimeoutMillis / (member.instanceId === null ? 1 : HEARTBEATS_PER_SESSION);
@@ -101,5 +101,5 @@ function memberVisibleUntil(member: Member, end: number): number {
 
 const fetchesByConsumer = derived((model) => {
   const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
-  return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic.serial}`);
+  return indexed(fetches, ({ request, topic }) => `${request.client.serial} ${topic.serial}`);
 });

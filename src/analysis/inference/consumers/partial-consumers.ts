@@ -1,5 +1,5 @@
 import { indexed, interned, unique } from '../../../base/collections.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { isMemberOf } from '../../entities/memberships.ts';
@@ -21,7 +21,7 @@ export interface PartialConsumer {
 }
 
 const positionsByTopic = derived((model) => indexed(positionsOf(model), ({ topic }) => topic));
-const fetchersByClient = derived((model) => indexed(model.fetchers.all(), ({ latest }) => latest.origin.client));
+const fetchersByClient = derived((model) => indexed(model.fetchers.all(), ({ latest }) => latest.request.client));
 const knownConsumers = derived(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
 /**
@@ -30,9 +30,9 @@ const knownConsumers = derived(() => new Map<Topic, ReadonlyMap<Client, PartialC
  */
 export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialConsumer> {
   return interned(knownConsumers(model), topic, () => {
-    const positions = indexed(positionsByTopic(model).get(topic) ?? [], ({ origin }) => origin.client);
+    const positions = indexed(positionsByTopic(model).get(topic) ?? [], ({ request }) => request.client);
     const consumers = topic.flows.flatMap((flow) => {
-      const { client } = flow.origin;
+      const { client } = flow.request;
       if (flow.role !== 'consumer' || groupsOfFlow(model, flow).some((group) => isMemberOf(model, client, group))) return [];
       const fetched = unique(positions.get(client) ?? [], ({ partition }) => partition);
       const omitted = omittedPartitions(model, flow, new Set(fetched));
@@ -46,13 +46,13 @@ export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Clie
 }
 
 /** The other partitions whose Fetch requests the capture would show. One at a broker has only those for the partitions that it leads. */
-function omittedPartitions(model: Model, { topic, origin, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
-  const [from, to] = [secondsOf(first), secondsOf(origin.last)];
+function omittedPartitions(model: Model, { topic, request, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
+  const [from, to] = [secondsOf(first), secondsOf(request.last)];
   if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
-  const fetchers = indexed(fetchersByClient(model).get(origin.client) ?? [], ({ latest }) => brokerAt(model, latest.origin.server));
+  const fetchers = indexed(fetchersByClient(model).get(request.client) ?? [], ({ latest }) => brokerAt(model, latest.request.server));
 
   // A capture at one broker has requests to the other brokers too, but only those of its followers.
-  const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, origin.server);
+  const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, request.server);
 
   // Within a fetch session, messages name only the partitions that have changed (KIP-227).
   const wouldShowFetch = ({ log }: Partition, leader: Broker) => {
@@ -62,8 +62,8 @@ function omittedPartitions(model: Model, { topic, origin, first }: Flow, fetched
       (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0);
     return toLeader.every(
       ({ latest, reusesSessions }) =>
-        wouldShow(model, latest.origin, first, origin.last) &&
-        (!reusesSessions || hasGrown || (connectionOf(model, latest.origin)?.attempts ?? 0) > 0),
+        wouldShow(model, latest.request, first, request.last) &&
+        (!reusesSessions || hasGrown || (connectionOf(model, latest.request)?.attempts ?? 0) > 0),
     );
   };
   return Array.from({ length: topic.partitionCount ?? 0 }, (_, index) => topic.partition(index)).filter((partition) => {

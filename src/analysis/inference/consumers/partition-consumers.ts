@@ -1,5 +1,5 @@
 import { indexed, interned, maxOf } from '../../../base/collections.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
@@ -15,12 +15,12 @@ import { MOST_LISTED } from '../../model/small-index.ts';
 
 const positionsByPartition = derived((model) => indexed(positionsOf(model), ({ partition }) => partition.likely));
 const offsetsByPartition = derived((model) => indexed(committedOffsetsOf(model), ({ partition }) => partition.likely));
-const positionsOfClientIn = lookup(positionsByPartition, ({ origin }) => origin.client);
+const positionsOfClientIn = lookup(positionsByPartition, ({ request }) => request.client);
 const offsetsOfGroupIn = lookup(offsetsByPartition, ({ group }) => group);
 
 /** The fetch positions in a partition of all connections with the same client id and host. */
-export function positionsOfConsumer(model: Model, { origin, partition }: Reading): readonly FetchPosition[] {
-  return positionsOfClientIn(model, partition, origin.client);
+export function positionsOfConsumer(model: Model, { request, partition }: Reading): readonly FetchPosition[] {
+  return positionsOfClientIn(model, partition, request.client);
 }
 
 /** The positions of the connections that may fetch for a group. */
@@ -30,11 +30,11 @@ export function positionsOfGroup(model: Model, lag: CommittedOffset): FetchPosit
   const clients = all.length > MOST_LISTED ? (groupClients(model).byGroup.get(group) ?? []) : null;
   const candidates =
     clients && clients.length < all.length ? clients.flatMap(({ client }) => positionsOfClientIn(model, partition, client)) : all;
-  return candidates.filter(({ origin }) => mayFetchFor(model, origin.client, lag));
+  return candidates.filter(({ request }) => mayFetchFor(model, request.client, lag));
 }
 
 /** The committed offsets of the groups that a connection may fetch for. There are several if applications on its host share a client id. */
-export function lagsOfConsumer(model: Model, { origin: { client }, partition }: Reading): CommittedOffset[] {
+export function lagsOfConsumer(model: Model, { request: { client }, partition }: Reading): CommittedOffset[] {
   const all = offsetsByPartition(model).get(partition.likely) ?? [];
   const groups = all.length > MOST_LISTED ? (groupClients(model).byClient.get(client) ?? []) : null;
   const candidates = groups && groups.length < all.length ? groups.flatMap(({ group }) => offsetsOfGroupIn(model, partition, group)) : all;
@@ -51,7 +51,7 @@ const groupClients = derived((model) => {
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
   // A static member may have moved to another host.
   for (const { group, members } of memberships(model).values())
-    for (const { origin, latest } of members) for (const { client } of [origin, latest]) add(group, client);
+    for (const { request, latest } of members) for (const { client } of [request, latest]) add(group, client);
   for (const { group, committer } of committedOffsetsOf(model)) if (committer !== null) add(group, committer.client);
   return { byGroup: indexed(pairs.values(), ({ group }) => group), byClient: indexed(pairs.values(), ({ client }) => client) };
 });

@@ -1,5 +1,5 @@
 import { sumOf } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
+import { isAfter } from '../../../request/instants.ts';
 import { membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Model } from '../../model/model.ts';
@@ -21,11 +21,11 @@ export function offsetsBeforeResumption(model: Model, offsets: readonly Committe
     return (
       positions.length > 0 &&
       positions.every(
-        ({ origin, firstOffset, reset }) =>
+        ({ request, firstOffset, reset }) =>
           firstOffset === commit.value &&
           reset === null &&
-          commit.time <= secondsOf(origin.first) &&
-          isAfter(origin.first, first.origin.first),
+          commit.time <= secondsOf(request.first) &&
+          isAfter(request.first, first.request.first),
       )
     );
   };

@@ -1,7 +1,7 @@
 import { interned } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { assignedPartitions, currentDescription, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
@@ -55,15 +55,15 @@ function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
     ...(subscribedTopics(model, member) ?? []),
     ...assignedPartitions(model, member).map(({ topic }) => topic),
   ];
-  return { topics: new Set(members.flatMap(topicsOf)), since: first.origin.last };
+  return { topics: new Set(members.flatMap(topicsOf)), since: first.request.last };
 }
 
 /** A group that is not stable is about to change, so none of its members are returned. */
 function describedMembers(model: Model, group: Group): MemberTopics[] | undefined {
   const description = currentDescription(model, group);
   if (description === undefined) return undefined;
-  const { state, members, origin } = description;
-  return state === 'Stable' ? members.map((member) => ({ ...member, origin })) : [];
+  const { state, members, request } = description;
+  return state === 'Stable' ? members.map((member) => ({ ...member, request })) : [];
 }
 
 /** The members of the latest generation, if the capture has the JoinGroup of its leader and that leader is still in it. */

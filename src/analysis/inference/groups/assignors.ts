@@ -1,14 +1,14 @@
 import { indexed } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { compareTimes, elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { derived, type Model } from '../../model/model.ts';
 
 const choices = derived((model) => {
   const all = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
-  all.sort((one, other) => compareTimes(one.origin.last, other.origin.last));
-  return indexed(all, ({ groupId, origin }) => groupAt(model, groupId, origin.server));
+  all.sort((one, other) => compareTimes(one.request.last, other.request.last));
+  return indexed(all, ({ groupId, request }) => groupAt(model, groupId, request.server));
 });
 
 /** The assignor that the coordinator had last chosen for a group by a time. A null time is the end of the capture. */
@@ -16,14 +16,14 @@ export function latestAssignor(model: Model, group: Group, until: Instant | null
   return (
     choices(model)
       .get(group)
-      ?.findLast(({ origin }) => !(elapsed(until, origin.last) > 0))?.assignor ?? null
+      ?.findLast(({ request }) => !(elapsed(until, request.last) > 0))?.assignor ?? null
   );
 }
 
 /** The assignor that the coordinator last chose for a group before `at` or, if there is none, the first that it chose afterwards. */
 export function assignorOf(model: Model, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
   const all = choices(model).get(group) ?? [];
-  const earlier = all.findLast(({ origin }) => !isAfter(origin.last, at));
+  const earlier = all.findLast(({ request }) => !isAfter(request.last, at));
   const name = (earlier ?? all[0])?.assignor;
   return name === undefined ? null : { name, isLater: earlier === undefined };
 }

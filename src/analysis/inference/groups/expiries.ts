@@ -1,5 +1,5 @@
 import { indexed, interned, lastWhere } from '../../../base/collections.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { membersOf } from '../../entities/memberships.ts';

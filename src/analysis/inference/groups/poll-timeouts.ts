@@ -1,8 +1,8 @@
 import { maxOf } from '../../../base/collections.ts';
 import { keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Membership } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
@@ -33,7 +33,7 @@ const SHUTDOWN_MILLIS = 2000;
 export interface PollTimeout {
   readonly member: Member;
   /** The request with which it left. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** Its `max.poll.interval.ms`; null if the capture doesn't show it. */
   readonly intervalMillis: number | null;
   /** The time until it left, from the event that is the best estimate of its last poll; null if the capture has none. */
@@ -53,26 +53,26 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
   const candidates = members.flatMap((member) => pollTimeoutOf(model, member, offsets) ?? []);
   // The log end offset is out of date while a consumer doesn't fetch, so it is enough that records were waiting at the first or last leave.
   if ([candidates[0], candidates.at(-1)].some((each) => each && !isIdle(model, offsets, each))) return candidates;
-  const certain = new Set(candidates.flatMap(({ origin, isCertain }) => (isCertain ? origin.client : [])));
-  return candidates.filter(({ origin }) => certain.has(origin.client));
+  const certain = new Set(candidates.flatMap(({ request, isCertain }) => (isCertain ? request.client : [])));
+  return candidates.filter(({ request }) => certain.has(request.client));
 }
 
 function pollTimeoutOf(model: Model, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
   const { end } = member;
   if (end?.how !== 'left' || member.protocol === 'share') return null;
-  const { origin, reason } = end;
-  if (reason === null ? !keptRunning(model, member, origin) : !/poll/i.test(reason)) return null;
+  const { request, reason } = end;
+  if (reason === null ? !keptRunning(model, member, request) : !/poll/i.test(reason)) return null;
 
-  const waits = waitsUntil(member, origin.first);
+  const waits = waitsUntil(member, request.first);
   const intervalMillis = pollIntervalOf(model, member, waits, reason !== null);
   const exact = intervalMillis === null ? undefined : waits.find((wait) => lastsFor(wait, intervalMillis));
   const long = waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS);
-  const commit = waitSinceCommit(member, origin.first);
+  const commit = waitSinceCommit(member, request.first);
   const isCertain = reason !== null || exact !== undefined;
   const wait = exact ?? (long?.since === 'fetch' ? long : (commit ?? long));
   // An event less than one poll interval before the member left can't have been its last poll.
   const isEstimate = wait !== undefined && wait.millis >= (intervalMillis ?? 0) - TOLERANCE_MILLIS;
-  const timeout = { member, origin, intervalMillis, wait: isEstimate ? wait : null, isCertain };
+  const timeout = { member, request, intervalMillis, wait: isEstimate ? wait : null, isCertain };
   if (isCertain) return timeout;
 
   // An automatic commit may come up to one auto.commit.interval.ms after the last poll. A later commit shows that it polled again.
@@ -99,15 +99,15 @@ export function pollIntervalCausingRemoval(model: Model, { member, first: lastRe
   return waits.some(isAtInterval) ? intervalMillis : null;
 }
 
-function keptRunning(model: Model, member: Member, leave: Origin): boolean {
+function keptRunning(model: Model, member: Member, leave: RequestInfo): boolean {
   if (successorOf(model, member) !== undefined) return true;
   return wouldShowClosing(model) && elapsed(leave.first, connectionOf(model, leave)?.ended ?? model.capture.end) >= SHUTDOWN_MILLIS;
 }
 
-function waitsUntil({ fetchedAt: fetched, assignment, origin, isNew }: Member, end: PacketPosition): Wait[] {
+function waitsUntil({ fetchedAt: fetched, assignment, request, isNew }: Member, end: PacketPosition): Wait[] {
   // An earlier Fetch belongs to the previous membership.
-  const hasFetched = fetched !== null && !(isNew && isAfter(origin.first, fetched));
-  const assigned = assignment?.since ?? (isNew ? origin.last : null);
+  const hasFetched = fetched !== null && !(isNew && isAfter(request.first, fetched));
+  const assigned = assignment?.since ?? (isNew ? request.last : null);
   return [
     ...(hasFetched ? [{ since: 'fetch', millis: elapsed(fetched, end) } as const] : []),
     ...(assigned ? [{ since: 'assignment', millis: elapsed(assigned, end) } as const] : []),
@@ -147,10 +147,10 @@ function pollIntervalOf(model: Model, member: Member, waits: readonly Wait[], ha
  * Whether the group had committed all records when a member left. If the consumer was back soon, the records that it then found count too:
  * most of them were written while it sent no Fetch.
  */
-function isIdle(model: Model, offsets: readonly CommittedOffset[], { member, origin, wait }: PollTimeout): boolean {
+function isIdle(model: Model, offsets: readonly CommittedOffset[], { member, request, wait }: PollTimeout): boolean {
   const known = offsets.filter((lag) => knownSince(lag) !== null);
-  const back = successorOf(model, member)?.origin.last ?? null;
-  const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(origin.first, back) < wait.millis / 2;
-  const times = [secondsOf(origin.first), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];
+  const back = successorOf(model, member)?.request.last ?? null;
+  const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(request.first, back) < wait.millis / 2;
+  const times = [secondsOf(request.first), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];
   return known.length > 0 && times.every((time) => maxOf(known, (lag) => lagAt(lag, time)) <= MAX_UNSEEN_MARKERS);
 }

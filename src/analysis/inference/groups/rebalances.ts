@@ -1,10 +1,10 @@
 import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -77,7 +77,7 @@ function generationsOf(model: Model, participants: readonly Participant[]): Gene
   const current = participants.filter(
     ({ generation, member, join }) => generation !== PENDING || !(member && join && isAfter(member.steadySince, join.first)),
   );
-  return [...indexed(current, ({ origin }) => brokerAt(model, origin.server)).values()]
+  return [...indexed(current, ({ request }) => brokerAt(model, request.server)).values()]
     .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
     .flatMap((same) => {
       const leaderId = same.find((each) => each.leaderId)?.leaderId;
@@ -91,13 +91,13 @@ function buildRebalance(
   participants: Generation,
   byLastGeneration: ReadonlyMap<number, readonly Member[]>,
 ): Rebalance {
-  const [{ generation, origin }] = participants;
+  const [{ generation, request }] = participants;
   const isPending = generation === PENDING;
-  const isClassic = participants.every((each) => classicApis.has(each.origin.apiKey) && each.leaderId !== '');
+  const isClassic = participants.every((each) => classicApis.has(each.request.apiKey) && each.leaderId !== '');
   // A member that is not the leader may repeat its JoinGroup after the rebalance.
-  const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
-  const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
-  const joinedAt = isPending ? (model.capture.end ?? last) : isClassic ? origin.last : last;
+  const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, request.last));
+  const { first, last } = spanOf([request, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
+  const joinedAt = isPending ? (model.capture.end ?? last) : isClassic ? request.last : last;
   const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
 
   const isLate = ({ join, isNew, revocationMillis = 0 }: Participant) => {
@@ -113,7 +113,7 @@ function buildRebalance(
 
   const joined = new Set(participants.map(({ memberId }) => memberId));
   const isAbsent = ({ id, end, latest, sessionTimeoutMillis }: Member) => {
-    const heldMillis = elapsed(end?.origin.first ?? latest.last, joinedAt);
+    const heldMillis = elapsed(end?.request.first ?? latest.last, joinedAt);
     const wasMember = heldMillis < SIMULTANEOUS_MILLIS + (end === null ? sessionTimeoutMillis : 0);
     return wasMember && !joined.has(id) && wouldShow(model, latest, first, joinedAt);
   };
@@ -122,13 +122,13 @@ function buildRebalance(
   const earlier = previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
   const retained = hasWaited ? retainedMembers(model, participants, first, joinedAt) : [];
   const absent = hasWaited ? [...retained, ...earlier.filter(isAbsent)] : [];
-  const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.origin.first, joinedAt) >= 0);
+  const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.request.first, joinedAt) >= 0);
 
   const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(model, each) ? (each.member ?? []) : []));
   const syncedAt = leader ? syncWaitEnd(model, leader) : null;
   const times = { first, joinedAt, syncedAt, last: isPending ? joinedAt : syncedAt && elapsed(last, syncedAt) > 0 ? syncedAt : last };
   const members = { participants, leader, late, absent, retained, left, unsynced };
-  return { group, server: origin.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
+  return { group, server: request.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
 }
 
 function syncWaitEnd(model: Model, { sync, member }: Participant): Instant | null {
@@ -145,8 +145,8 @@ function syncWaitEnd(model: Model, { sync, member }: Participant): Instant | nul
  * leader's list, and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
  */
 function retainedMembers(model: Model, participants: Generation, from: Instant, to: Instant): Member[] {
-  return participants.flatMap(({ groupId, generation, memberId, origin, join, sync }) => {
-    const member = join || sync ? undefined : model.groups.member(groupId, memberId, origin.server);
+  return participants.flatMap(({ groupId, generation, memberId, request, join, sync }) => {
+    const member = join || sync ? undefined : model.groups.member(groupId, memberId, request.server);
     return member?.instanceId && member.generation < generation && wouldShow(model, member.latest, from, to) ? member : [];
   });
 }

@@ -1,6 +1,6 @@
 import { grouped, lastWhere } from '../../../base/collections.ts';
-import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Member } from '../../model/members.ts';
@@ -50,12 +50,12 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
 
 /** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */
 function isBetweenRuns({ before, after, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
-  const [present, away] = [elapsed(before.origin.first, endOf(before).last), elapsed(endOf(before).last, after.origin.first)];
+  const [present, away] = [elapsed(before.request.first, endOf(before).last), elapsed(endOf(before).last, after.request.first)];
   return !isSameProcess && away > RESPAWN_MILLIS && (commitsAllRecords ?? (before.end?.how === 'left' && away > present));
 }
 
 function loopsOf(model: Model, { group, members }: Membership): Loop[] {
-  const runs = grouped(members, ({ origin }) => origin.client.host)
+  const runs = grouped(members, ({ request }) => request.client.host)
     .flatMap((ofHost) => runsOf(model, ofHost))
     .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
@@ -81,16 +81,16 @@ function loopsOf(model: Model, { group, members }: Membership): Loop[] {
  * Returns a test, by binary search, of whether some member joined before `rejoin.before` and was still active after `rejoin.after` joined.
  */
 function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => boolean {
-  const byJoin = members.toSorted((one, other) => compareTimes(one.origin.first, other.origin.first));
+  const byJoin = members.toSorted((one, other) => compareTimes(one.request.first, other.request.first));
   /** Each join, with the last packet of any member that had joined by then. */
   const joins: Span[] = [];
-  for (const { origin, latest } of byJoin) {
+  for (const { request, latest } of byJoin) {
     const heard = joins.at(-1)?.last ?? latest.last;
-    joins.push({ first: origin.first, last: isAfter(heard, latest.last) ? heard : latest.last });
+    joins.push({ first: request.first, last: isAfter(heard, latest.last) ? heard : latest.last });
   }
   return ({ before, after }) => {
-    const earlier = lastWhere(joins, ({ first }) => isAfter(before.origin.first, first));
-    return earlier !== undefined && isAfter(earlier.last, after.origin.first);
+    const earlier = lastWhere(joins, ({ first }) => isAfter(before.request.first, first));
+    return earlier !== undefined && isAfter(earlier.last, after.request.first);
   };
 }
 
@@ -99,7 +99,7 @@ function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => bool
  * member, whose OffsetFetch reveals a commit that the capture missed.
  */
 function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
-  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
+  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.first, last: after.latest.last })));
   const isDrained = (lag: CommittedOffset) => {
     const end = lag.log?.highWatermark.at(secondsOf(first)) ?? 0;
     return (lag.committed.at(secondsOf(last)) ?? end) >= end - MAX_UNSEEN_MARKERS;
@@ -108,8 +108,8 @@ function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]
 }
 
 /** The last request that a member sent as a member. */
-export function endOf({ end, latest }: Member): Origin {
-  return end?.origin ?? latest;
+export function endOf({ end, latest }: Member): RequestInfo {
+  return end?.request ?? latest;
 }
 
 /**
@@ -121,19 +121,19 @@ function runsOf(model: Model, members: readonly Member[]): Rejoin[][] {
     member.end !== null || (isGone(model, member) && wouldShow(model, member.latest, member.latest.last, null));
   const admitted = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
   const events = [
-    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.origin.first })),
+    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.request.first })),
     ...admitted.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).first })),
   ].sort((one, other) => compareTimes(one.at, other.at));
   const ended: Member[] = [];
   const runs = new Map<Member, Rejoin[]>();
   for (const { member, isJoin, at } of events) {
     if (!isJoin && ended.push(member) > MAX_ENDED_MEMBERS) ended.shift();
-    const isOwn = ({ origin }: Member) => origin.client === member.origin.client;
+    const isOwn = ({ request }: Member) => request.client === member.request.client;
     // If no client id matches, the index is -1, and `splice` takes the last entry.
     const [before] = isJoin ? ended.splice(ended.findLastIndex(isOwn), 1) : [];
-    if (before === undefined || elapsed(before.origin.first, at) > CYCLE_MILLIS) continue;
+    if (before === undefined || elapsed(before.request.first, at) > CYCLE_MILLIS) continue;
     const run = runs.get(before) ?? [];
-    run.push({ before, after: member, isSameProcess: endOf(before).endpoint === member.origin.endpoint });
+    run.push({ before, after: member, isSameProcess: endOf(before).endpoint === member.request.endpoint });
     runs.delete(before);
     runs.set(member, run);
   }

@@ -1,6 +1,6 @@
-import { elapsed, type Span } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { elapsed, type Span } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Member } from '../../model/members.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -14,7 +14,7 @@ export const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GEN
 export interface Removal extends Span {
   readonly member: Member;
   /** The request that the coordinator refused, or else the join with which the consumer started over. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly millis: number;
   /** Null if the capture doesn't show the session timeout. */
   readonly timeout: Timeout | null;
@@ -24,28 +24,28 @@ export interface Removal extends Span {
 export function removalOf(model: Model, member: Member): Removal | null {
   const silence = silenceOf(model, member);
   if (silence === null) return null;
-  const { origin, first, last } = silence;
+  const { request, first, last } = silence;
   const millis = elapsed(first, last);
   const timeout = sessionTimeoutOf(model, member);
   const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(member));
-  return isExpired && wouldShow(model, origin, first, last) ? { member, ...silence, millis, timeout } : null;
+  return isExpired && wouldShow(model, request, first, last) ? { member, ...silence, millis, timeout } : null;
 }
 
-function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'origin'>) | null {
+function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request'>) | null {
   const { end, silence, latest, generation, hasLostCoordinator } = member;
-  if (end !== null) return end.how === 'removed' && silence !== null ? { ...silence, origin: end.origin } : null;
+  if (end !== null) return end.how === 'removed' && silence !== null ? { ...silence, request: end.request } : null;
   // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
-  const origin = generation > 0 && !hasLostCoordinator ? successorOf(model, member)?.origin : undefined;
-  return origin ? { first: latest.last, last: origin.first, origin } : null;
+  const request = generation > 0 && !hasLostCoordinator ? successorOf(model, member)?.request : undefined;
+  return request ? { first: latest.last, last: request.first, request } : null;
 }
 
 /** The first packet of each request that was refused because of a removal, or that ended its silence. */
 const refusedRequests = derived((model) => {
   const removals = Array.from(model.groups.members(), (member) => removalOf(model, member) ?? []).flat();
-  return new Set(removals.flatMap(({ origin, last }) => [origin.first, last]));
+  return new Set(removals.flatMap(({ request, last }) => [request.first, last]));
 });
 
 /** Whether an error told a member that it had been removed after its session timeout. */
-export function isAfterSessionTimeout(model: Model, { group, origin, latest }: Failure): boolean {
-  return group !== null && (refusedRequests(model).has(origin.first) || refusedRequests(model).has(latest.first));
+export function isAfterSessionTimeout(model: Model, { group, request, latest }: Failure): boolean {
+  return group !== null && (refusedRequests(model).has(request.first) || refusedRequests(model).has(latest.first));
 }

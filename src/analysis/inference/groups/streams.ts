@@ -1,8 +1,8 @@
 import { interned } from '../../../base/collections.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Subtopology } from '../../model/groups.ts';
 import type { Member, Status } from '../../model/members.ts';
@@ -32,7 +32,7 @@ const internalTopicsByClient = derived(({ groups }) => {
  * Whether a member of a Streams group asked for a repartition or changelog topic that doesn't exist. The coordinator creates these once the
  * source topics exist, and reports in a status if it can't (KIP-1071).
  */
-export function isForAwaitedInternalTopic(model: Model, { code, origin, topic }: Failure): boolean {
-  if (code !== UNKNOWN_TOPIC || origin.apiKey !== METADATA || topic === null) return false;
-  return [...(internalTopicsByClient(model).get(origin.client) ?? [])].some((topics) => topics.has(topic.name));
+export function isForAwaitedInternalTopic(model: Model, { code, request, topic }: Failure): boolean {
+  if (code !== UNKNOWN_TOPIC || request.apiKey !== METADATA || topic === null) return false;
+  return [...(internalTopicsByClient(model).get(request.client) ?? [])].some((topics) => topics.has(topic.name));
 }

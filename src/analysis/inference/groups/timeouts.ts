@@ -1,5 +1,5 @@
 import { indexed, lastWhere } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
+import { isAfter } from '../../../request/instants.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -21,7 +21,7 @@ export interface Timeout {
 const statingMembers = derived((model) => {
   const all = Array.from(memberships(model).values(), ({ group, members }) => {
     const stating = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: stating[0], byClient: indexed(stating, ({ origin }) => origin.client) }] as const;
+    return [group, { first: stating[0], byClient: indexed(stating, ({ request }) => request.client) }] as const;
   });
   return new Map(all);
 });
@@ -52,11 +52,11 @@ const joinsByConnection = derived((model) => {
 
 /** The next membership on the same connection, which shows that the process kept running. */
 export function successorOf(model: Model, member: Member): Member | undefined {
-  const origin = endOf(member);
-  const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, origin })) ?? [];
-  return lastWhere(latestFirst, (each) => isAfter(each.origin.first, origin.first));
+  const request = endOf(member);
+  const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, request })) ?? [];
+  return lastWhere(latestFirst, (each) => isAfter(each.request.first, request.first));
 }
 
-function connectionKey({ groupId, origin }: Pick<Member, 'groupId' | 'origin'>): string {
-  return `${origin.endpoint} ${origin.server} ${groupId}`;
+function connectionKey({ groupId, request }: Pick<Member, 'groupId' | 'request'>): string {
+  return `${request.endpoint} ${request.server} ${groupId}`;
 }

@@ -1,5 +1,5 @@
-import { elapsed } from '../../../origin/instants.ts';
 import { type Episode, FULL_SIZE_BYTES, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { bothWays, type Path } from './paths.ts';
 
 // Decides what caused a TCP stall, or an episode (a series of short delays). pipeline/tcp/ only records observations and names no cause.

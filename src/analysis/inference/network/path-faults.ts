@@ -1,11 +1,11 @@
 import { grouped, indexed, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { FindingCode } from '../../../contract/findings.ts';
 import { type PathFaultKind, unacknowledgedKinds } from '../../../contract/path-row.ts';
-import { elapsed, inOrder } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
+import { elapsed, inOrder } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { peerHost, type Resolved, resolved, type Stall } from '../../entities/connections.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { type Cause, judgeEpisode, judgeStalls, type StallCase, type Verdict, verdictOf } from './causes.ts';
@@ -231,7 +231,7 @@ const delayingFaults = derived((model) => {
 /** The network fault that explains at least half of a wait that lasted `millis` and ended at `until`; null if the broker is responsible. */
 export function faultBehind(
   model: Model,
-  { endpoint, server }: Pick<Origin, 'endpoint' | 'server'>,
+  { endpoint, server }: Pick<RequestInfo, 'endpoint' | 'server'>,
   until: PacketTime | null,
   millis: number,
 ): PathFault | null {

@@ -1,9 +1,9 @@
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
-import { inOrder } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
-import type { AtServer, Server } from '../../../origin/server.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection-facts.ts';
+import { inOrder } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { AtServer, Server } from '../../../request/server.ts';
 import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved, type Stall } from '../../entities/connections.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';

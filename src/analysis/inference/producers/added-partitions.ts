@@ -1,5 +1,5 @@
 import { indexed } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
+import { isAfter } from '../../../request/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
 import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
@@ -18,10 +18,10 @@ export function writtenPartitions(model: Model, topic: Topic, first: number, end
 /** The partitions that an operation added, and to which a producer has written. */
 export function addedPartitionsInUse(model: Model, operation: Operation): Partition[] {
   if (operation.kind !== 'partitions-added') return [];
-  const { topic, count, origin } = operation;
+  const { topic, count, request } = operation;
   const wasListed = (partition: Partition) => {
     const since = historiesOf(model, partition).at(-1)?.states[0]?.since;
-    return since !== undefined && isAfter(origin.first, since);
+    return since !== undefined && isAfter(request.first, since);
   };
   // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
   const isOldCountKnown = wasListed(topic.partition(0));

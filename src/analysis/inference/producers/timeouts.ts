@@ -1,6 +1,6 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
-import { compareTimes, isAfter } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
+import { compareTimes, isAfter } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -14,22 +14,22 @@ export interface Timeouts {
 }
 
 export const timeoutsOf = derived((model): Timeouts[] => {
-  const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.origin.first, other.origin.first));
-  const groups = grouped(all, ({ client, origin }) => [client.serial, clusterIdOf(model, origin.server)]);
+  const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.first, other.request.first));
+  const groups = grouped(all, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
   return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
 });
 
 const byClient = derived((model) => indexed(timeoutsOf(model), ({ client }) => client));
 
 /** The group of timed-out transactions that includes the one that caused this error, if any. */
-export function timeoutsBehind(model: Model, { code, origin, details }: Failure): Timeouts | undefined {
+export function timeoutsBehind(model: Model, { code, request, details }: Failure): Timeouts | undefined {
   if (!abortedErrors.has(code)) return undefined;
   const isCause = ({ producer, refusals }: Transaction) =>
     refusals !== null &&
     producer.transactionalId === (details.transactionalId ?? producer.transactionalId) &&
-    !isAfter(refusals.first.last, origin.last) &&
-    !isAfter(origin.last, refusals.latest.last);
+    !isAfter(refusals.first.last, request.last) &&
+    !isAfter(request.last, refusals.latest.last);
   return byClient(model)
-    .get(origin.client)
+    .get(request.client)
     ?.find(({ transactions }) => transactions.some(isCause));
 }

@@ -1,4 +1,4 @@
-import { isAfter } from '../../../origin/instants.ts';
+import { isAfter } from '../../../request/instants.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Period } from '../../entities/entry-history.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -9,7 +9,7 @@ type State = boolean | number | null;
 
 /** What became of an ACL or a quota after an operation on it. Null for other operations. */
 export function accessOutcome(model: Model, operation: Operation) {
-  const { origin } = operation;
+  const { request } = operation;
   const outcome = <Entry>(periods: readonly Period<unknown, Entry>[], own: State, stateOf: (entry: Entry | null) => State) => {
     const end = stateOf(periods.at(-1)?.entry ?? null);
     return {
@@ -18,13 +18,13 @@ export function accessOutcome(model: Model, operation: Operation) {
       end,
       stillHolds: end === own,
       /** The first later period with another state. */
-      replacement: () => periods.find(({ first, entry }) => isAfter(first, origin.first) && stateOf(entry) !== own),
+      replacement: () => periods.find(({ first, entry }) => isAfter(first, request.first) && stateOf(entry) !== own),
     };
   };
   if ('acl' in operation) {
-    const periods = accessControlAt(model, origin.server).acls.periodsOf(operation.acl);
+    const periods = accessControlAt(model, request.server).acls.periodsOf(operation.acl);
     return outcome(periods, operation.kind === 'acl-created', (acl) => acl !== null);
   }
   if (operation.kind !== 'quota') return null;
-  return outcome(accessControlAt(model, origin.server).quotas.periodsOf(operation), operation.value, (quota) => quota?.value ?? null);
+  return outcome(accessControlAt(model, request.server).quotas.periodsOf(operation), operation.value, (quota) => quota?.value ?? null);
 }

@@ -1,9 +1,9 @@
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../protocol/schema/acls.ts';
 import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
 import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
+import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -20,7 +20,7 @@ export interface MissingAcl {
   readonly name: string | null;
 }
 
-function requesterAndTopic({ origin: { principal, client }, topic }: Failure): string {
+function requesterAndTopic({ request: { principal, client }, topic }: Failure): string {
   return `${principal ?? client.serial} ${topic?.serial}`;
 }
 
@@ -31,11 +31,11 @@ const knownMissing = derived(
 
 /** The ACL that a failed request needed; null for other errors. */
 export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
-  const { origin, code, resource, details } = failure;
+  const { request, code, resource, details } = failure;
   const wouldCreate = details.mayCreate && knownMissing(model).has(requesterAndTopic(failure));
   // `TransactionMarkerChannelManager` has this client id.
-  const isBroker = origin.client.nodeId !== null || origin.client.id?.endsWith('-txn-marker-sender');
-  const required = requiredAcl(origin.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');
+  const isBroker = request.client.nodeId !== null || request.client.id?.endsWith('-txn-marker-sender');
+  const required = requiredAcl(request.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');
   if (required === null) return null;
   const { operation, resourceType: typeName } = required;
   const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
@@ -47,12 +47,12 @@ export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
 export function refusedAccess(model: Model, failure: Failure): Access | null {
   const needed = missingAcl(model, failure);
   if (needed === null || needed.name === null) return null;
-  return { ...needed, name: needed.name, principal: principalOf(model, failure.origin), host: failure.origin.client.host };
+  return { ...needed, name: needed.name, principal: principalOf(model, failure.request), host: failure.request.client.host };
 }
 
 /** Whether a failure is that of an idempotent producer which may write to no topic. */
-export function needsAnyTopic({ origin, code }: Failure): boolean {
-  return origin.apiKey === INIT_PRODUCER_ID && code === CLUSTER_AUTHORIZATION_FAILED;
+export function needsAnyTopic({ request, code }: Failure): boolean {
+  return request.apiKey === INIT_PRODUCER_ID && code === CLUSTER_AUTHORIZATION_FAILED;
 }
 
 /**
@@ -61,7 +61,7 @@ export function needsAnyTopic({ origin, code }: Failure): boolean {
  * are taken from `acls`.
  */
 function alternativeAccesses(model: Model, failure: Failure, acls: readonly Acl[]): Access[] {
-  const sender = { principal: principalOf(model, failure.origin), host: failure.origin.client.host };
+  const sender = { principal: principalOf(model, failure.request), host: failure.request.client.host };
   const onCluster = (operation: string) => ({ typeName: 'CLUSTER', name: 'kafka-cluster', operation, ...sender });
   if (!needsAnyTopic(failure)) return missingAcl(model, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
   const topics = acls.filter(({ typeName }) => typeName === 'TOPIC');
@@ -78,8 +78,8 @@ export function showsAllAclsOn(model: Model, server: Server, resource: Access): 
 
 /** How an ACL change caused a failure. Null unless the request would have been allowed before the change, and is refused after it. */
 export function aclEffect(model: Model, change: Extract<Operation, { acl: Acl }>, failure: Failure): AclEffect | null {
-  const { acl, kind, origin } = change;
-  const control = accessControlAt(model, origin.server);
+  const { acl, kind, request } = change;
+  const control = accessControlAt(model, request.server);
   const own = refusedAccess(model, failure);
   // A DENY or a first ACL blocks only the resource that it covers, but a deleted ALLOW may have been any of those that permit the request.
   const refused = [own ?? [], kind === 'acl-deleted' ? alternativeAccesses(model, failure, [acl]) : []]
@@ -88,14 +88,14 @@ export function aclEffect(model: Model, change: Extract<Operation, { acl: Acl }>
   if (refused === undefined) return null;
   const outcomeOf = (access: Access, at: PacketPosition, isBefore = false) =>
     authorize(control.aclsOn(access, { at, isBefore }), access).outcome;
-  const isComplete = showsAllAclsOn(model, origin.server, refused);
-  const workedBefore = (operation = refused.operation) => hadAccess(model, failure.origin, { ...refused, operation }, origin.last);
+  const isComplete = showsAllAclsOn(model, request.server, refused);
+  const workedBefore = (operation = refused.operation) => hadAccess(model, failure.request, { ...refused, operation }, request.last);
   const isRestriction = (kind === 'acl-created') === (acl.permission === 'DENY');
   // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
   const access = isRestriction && refused.principal === null && workedBefore() ? { ...refused, principal: acl.principal } : refused;
-  const before = outcomeOf(access, origin.first, true);
+  const before = outcomeOf(access, request.first, true);
   const isAllowed = (each: Access) =>
-    [origin.first, failure.origin.first].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
+    [request.first, failure.request.first].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
   if (before === 'denied' || isAllowed(access)) return null;
   if (isRestriction && mismatchesOf(acl, access).length === 0) {
     if ([own ?? [], alternativeAccesses(model, failure, control.acls.targets)].flat().some(isAllowed)) return null;

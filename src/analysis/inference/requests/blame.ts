@@ -1,13 +1,13 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
-import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
+import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -31,7 +31,7 @@ const PSEUDONYM = /^value-[\da-f]{12}$/;
 export interface CausingChange {
   readonly change: ConfigChange | Operation;
   /** Null where its request isn't in the capture. */
-  readonly origin: Origin | null;
+  readonly request: RequestInfo | null;
   /** A server of the cluster that was changed. */
   readonly server: Server;
   readonly at: PacketPosition;
@@ -75,9 +75,9 @@ export const causingChanges = derived((model) => {
   const found = new Map<Failure, CausingChange>();
   if (suspectsByTopic(model).size === 0) return found;
   const symptomOf = (failure: Failure) => {
-    const { code, origin, details } = failure;
+    const { code, request, details } = failure;
     const isPerClient = code === THROTTLED || details.login !== null || isAuthorizationError(code);
-    const sender = isPerClient && [origin.client.serial, origin.apiKey, details.login];
+    const sender = isPerClient && [request.client.serial, request.apiKey, details.login];
     return [code, failure.broker.clusterId, failure.topic, sender];
   };
   const failures = inOrder([...failuresOf(model)]);
@@ -138,17 +138,17 @@ export function doubtAbout(model: Model, { change }: CausingChange, failure: Fai
   if (topicOfChange(change) !== null && failure.isForUnnamedTopic) return 'the requests have only a topic id';
   if (!('entity' in change)) return null;
   const isOfUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
-  if (isOfUser && failure.origin.principal === null) return 'the login is not in the capture';
+  if (isOfUser && failure.request.principal === null) return 'the login is not in the capture';
   const quota = loweredQuota(model, change, failure);
   return quota !== null && sentFarLessThan(model, quota, failure) ? 'the captured producers sent far less than this quota' : null;
 }
 
 /** Whether a client that had been working began to fail right after a change, with the error that the change produces. */
 function errorsBeganAfter(model: Model, causingChange: CausingChange, onset: Failure): boolean {
-  const { origin, resource, first } = onset;
+  const { request, resource, first } = onset;
   if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInEffect(model, causingChange, onset) || !causingChange.causes(onset))
     return false;
-  return flowsBefore(model, origin, causingChange.at).some(({ topic }) => resource === null || topic === onset.topic);
+  return flowsBefore(model, request, causingChange.at).some(({ topic }) => resource === null || topic === onset.topic);
 }
 
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
@@ -169,7 +169,7 @@ export const blamedChanges = derived((model) => new Set([...causingChanges(model
 
 function wasInEffect(model: Model, { server, at, next }: CausingChange, failure: Failure): boolean {
   if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;
-  return mayBeOneCluster(model, server, failure.origin.server);
+  return mayBeOneCluster(model, server, failure.request.server);
 }
 
 /** The change after which the failures stopped, if there is one. */
@@ -193,7 +193,7 @@ function suspectsOf(model: Model): CausingChange[] {
     if (key === null || !mechanisms.has(key) || change.inherited.length > 0 || change.op === 'CREATE' || !mayHaveEffect(change)) continue;
     all.set(change, {
       change,
-      origin: change.by,
+      request: change.by,
       server: change.server,
       at: change.by ? change.at : change.notBefore,
       causes: (failure) => configCauses(model, change, key, failure),
@@ -202,9 +202,9 @@ function suspectsOf(model: Model): CausingChange[] {
   for (const change of adjacentOperations(model).keys())
     all.set(change, {
       change,
-      origin: change.origin,
-      server: change.origin.server,
-      at: change.origin.first,
+      request: change.request,
+      server: change.request.server,
+      at: change.request.first,
       causes: (failure) => operationCauses(model, change, failure),
     });
   for (const each of all.values())
@@ -224,17 +224,17 @@ function configCauses(model: Model, change: ConfigChange, key: string, failure: 
   const topic = { type: TOPIC, name: failure.topic?.name ?? '' };
   const { nodeId } = failure.broker;
   const isItsBroker = resource.name === '' || nodeId === null || resource.name === String(nodeId);
-  return isItsBroker && model.configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+  return isItsBroker && model.configs.valueAt(topic, key, failure.first, failure.request.server)?.source !== DYNAMIC_TOPIC_CONFIG;
 }
 
 function operationCauses(model: Model, operation: Operation, failure: Failure): boolean {
-  const { code, origin, details } = failure;
+  const { code, request, details } = failure;
   if ('acl' in operation) return aclEffect(model, operation, failure) !== null;
   if ('user' in operation)
     return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
   if (operation.kind === 'quota') return loweredQuota(model, operation, failure) !== null;
   // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
-  const isUninvolvedClient = origin.client !== operation.origin.client && origin.client.nodeId === null;
+  const isUninvolvedClient = request.client !== operation.request.client && request.client.nodeId === null;
   return (
     operation.kind === 'topic-deleted' && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS && isUninvolvedClient
   );

@@ -1,11 +1,11 @@
 import { indexed } from '../../../base/collections.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
-import { isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../protocol/schema/acls.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import { isAfter } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { offsetsByCommitter } from '../../entities/offsets.ts';
 import { flowsByClient } from '../../entities/topics.ts';
@@ -21,13 +21,13 @@ const creationsByClient = derived(({ configs }) =>
 );
 
 /** The flows that the sender of a request had started in the same cluster before the given time. */
-export function flowsBefore(model: Model, { client, server }: Origin, before: PacketPosition) {
+export function flowsBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition) {
   const flows = flowsByClient(model).get(client) ?? [];
-  return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(model, origin.server, server));
+  return flows.filter(({ first, request }) => isAfter(before, first) && mayBeOneCluster(model, request.server, server));
 }
 
 /** Whether the sender of a request had used this access (resource and operation) in the same cluster before the given time. */
-export function hadAccess(model: Model, requester: Origin, access: Access, before: PacketPosition): boolean {
+export function hadAccess(model: Model, requester: RequestInfo, access: Access, before: PacketPosition): boolean {
   const { typeName, name, operation } = access;
   if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, before)) return true;
   const { client, server } = requester;
@@ -41,7 +41,7 @@ export function hadAccess(model: Model, requester: Origin, access: Access, befor
       flows.length > 0 &&
       writersById(model)
         .get(name)
-        ?.some(({ origin }) => origin.client === client && mayBeOneCluster(model, origin.server, server)) === true
+        ?.some(({ request }) => request.client === client && mayBeOneCluster(model, request.server, server)) === true
     );
   const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
   const committed = (offsetsByCommitter(model).get(client) ?? []).filter(
@@ -54,7 +54,12 @@ export function hadAccess(model: Model, requester: Origin, access: Access, befor
 /**
  * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
  */
-function describedConfigsBefore(model: Model, { client, server }: Origin, { typeName, name }: Access, before: PacketPosition): boolean {
+function describedConfigsBefore(
+  model: Model,
+  { client, server }: RequestInfo,
+  { typeName, name }: Access,
+  before: PacketPosition,
+): boolean {
   const { configs, profiles } = model;
   // A description has only the ids of its clients, and other hosts may use the same id.
   const served = profiles.of(client)?.served;

@@ -1,6 +1,6 @@
 import { grouped, indexed } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
+import { isAfter } from '../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, membersOf } from '../../entities/memberships.ts';
@@ -15,14 +15,14 @@ import { countBefore } from './partition-increases.ts';
 export const adminOperations = derived((model) => {
   const seen = new Set<object | undefined>();
   return operationsOf(model).flatMap((operation): Operation[] => {
-    const { origin } = operation;
+    const { request } = operation;
     if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(model, operation) }];
     if (operation.kind !== 'offsets-set') return [operation];
     // How far the offsets moved is known only for a client's first commit to a group.
-    const nonMember = model.offsets.nonMember(origin.client, operation.group.id, origin.server);
+    const nonMember = model.offsets.nonMember(request.client, operation.group.id, request.server);
     const moved = seen.has(nonMember) ? null : (nonMember?.moved ?? null);
     seen.add(nonMember);
-    return isReset(model, origin, operation.group, operation.topics) ? [{ ...operation, moved }] : [];
+    return isReset(model, request, operation.group, operation.topics) ? [{ ...operation, moved }] : [];
   });
 });
 
@@ -31,21 +31,21 @@ export const adminOperations = derived((model) => {
  * the same way, but regularly and only forward. A tool first describes the group, to make sure that it is empty
  * (`ConsumerGroupCommand.resetOffsets`).
  */
-function isReset(model: Model, origin: Origin, group: Group, topics: readonly Topic[]): boolean {
-  const { client, endpoint, server } = origin;
+function isReset(model: Model, request: RequestInfo, group: Group, topics: readonly Topic[]): boolean {
+  const { client, endpoint, server } = request;
   const nonMember = model.offsets.nonMember(client, group.id, server);
   if (nonMember === undefined) return true;
-  if (!isMemberOf(model, client, group) && commitsWhatItRead(model, origin, topics, nonMember)) return false;
+  if (!isMemberOf(model, client, group) && commitsWhatItRead(model, request, topics, nonMember)) return false;
   const members = membersOf(model, group);
-  if (nonMember.isRegular) return members.length > 0 && members.every(({ origin }) => origin.client !== client);
+  if (nonMember.isRegular) return members.length > 0 && members.every(({ request }) => request.client !== client);
   if (nonMember.hasDescribed || nonMember.moved?.back) return true;
   return members.length > 0 && members.every(({ latest }) => latest.endpoint !== endpoint);
 }
 
 /** A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to. */
-function commitsWhatItRead(model: Model, origin: Origin, topics: readonly Topic[], { moved, isRegular }: NonMemberClient): boolean {
-  const earlier = (positionsByClient(model).get(origin.client) ?? []).filter(
-    (position) => topics.includes(position.topic.likely) && isAfter(origin.first, position.origin.first),
+function commitsWhatItRead(model: Model, request: RequestInfo, topics: readonly Topic[], { moved, isRegular }: NonMemberClient): boolean {
+  const earlier = (positionsByClient(model).get(request.client) ?? []).filter(
+    (position) => topics.includes(position.topic.likely) && isAfter(request.first, position.request.first),
   );
   return earlier.some(
     ({ firstOffset, furthest }) => furthest >= 0 && (isRegular || moved === null || (firstOffset < moved.to && moved.to <= furthest)),
@@ -67,7 +67,7 @@ export const creations = derived((model) =>
 export const adjacentOperations = derived((model) => {
   const series = grouped(
     adminOperations(model).filter((each) => targetOf(each) !== null),
-    (each) => [clusterIdOf(model, each.origin.server), targetOf(each)],
+    (each) => [clusterIdOf(model, each.request.server), targetOf(each)],
   );
   return new Map(series.flatMap((all) => all.map((each, index) => [each, { previous: all[index - 1], next: all[index + 1] }] as const)));
 });
@@ -82,13 +82,15 @@ function targetOf(operation: Operation): unknown {
 /** The producers and consumers that had used a topic before an operation on it. */
 export function earlierUsers(operation: Operation): Client[] {
   const flows = 'topic' in operation ? operation.topic.flows : [];
-  return flows.filter(({ role, first }) => role !== 'follower' && isAfter(operation.origin.last, first)).map(({ origin }) => origin.client);
+  return flows
+    .filter(({ role, first }) => role !== 'follower' && isAfter(operation.request.last, first))
+    .map(({ request }) => request.client);
 }
 
 /** Whether a client deleted a topic that it had created in the capture itself and that no other host had used, as tests do. */
 export function isTemporaryTopic(model: Model, deletion: Operation): boolean {
-  const { client } = deletion.origin;
+  const { client } = deletion.request;
   const previous = adjacentOperations(model).get(deletion)?.previous;
-  if (previous?.kind !== 'topic-created' || previous.origin.client !== client) return false;
+  if (previous?.kind !== 'topic-created' || previous.request.client !== client) return false;
   return earlierUsers(deletion).every(({ host }) => host === client.host);
 }

@@ -1,5 +1,5 @@
 import { indexed } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
+import { isAfter } from '../../../request/instants.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -17,10 +17,10 @@ const increasesByTopic = derived((model) => {
   const increases = model.topics.countIncreases.all();
   const operations = indexed(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
   const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
-    const topic = topicAt(model, name, to.origin.server);
-    const earlier = (operations.get(topic) ?? []).filter(({ origin }) => isAfter(to.origin.last, origin.first));
+    const topic = topicAt(model, name, to.request.server);
+    const earlier = (operations.get(topic) ?? []).filter(({ request }) => isAfter(to.request.last, request.first));
     const isReplaced = earlier.some(
-      ({ kind, origin }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(origin.first, from.origin.last),
+      ({ kind, request }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(request.first, from.request.last),
     );
     const isRequested = earlier.some((each) => each.kind === 'partitions-added' && each.count === to.count);
     return isReplaced ? [] : [{ topic, from, to, isRequested }];
@@ -34,7 +34,7 @@ export function unrequestedIncreases(model: Model): PartitionIncrease[] {
 }
 
 /** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
-export function countBefore(model: Model, { topic, count, origin }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
+export function countBefore(model: Model, { topic, count, request }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
   const increases = increasesByTopic(model).get(topic);
-  return increases?.find(({ to }) => to.count === count && isAfter(to.origin.last, origin.first))?.from.count ?? null;
+  return increases?.find(({ to }) => to.count === count && isAfter(to.request.last, request.first))?.from.count ?? null;
 }

@@ -1,7 +1,7 @@
 import { indexed } from '../../../base/collections.ts';
-import { elapsed, isAfter, leastElapsed, type Span } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, leastElapsed, type Span } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { idChangesOf, type Topic } from '../../entities/topics.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -31,7 +31,7 @@ export const creationsAndDeletions = derived((model) =>
 export const replacements = derived((model): Replacement[] => {
   const requested = [...adjacentOperations(model)].flatMap(([deletion, { next: creation }]) => {
     if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
-    const [first, last] = [deletion.origin.first, creation.origin.last];
+    const [first, last] = [deletion.request.first, creation.request.last];
     return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(model, deletion) };
   });
   return [...requested, ...idChangesOf(model).flatMap((change) => unrequested(model, change.topic, change) ?? [])];
@@ -58,13 +58,13 @@ function unrequested(model: Model, topic: Topic, idChange: Pick<IdChange, 'from'
   const operations = creationsAndDeletions(model).get(topic) ?? [];
   // A broker lists a deleted topic until it learns of the deletion.
   const deletion = operations.findLast(
-    ({ kind, origin }) =>
-      kind === 'topic-deleted' && !(elapsed(origin.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, origin.first) > 0),
+    ({ kind, request }) =>
+      kind === 'topic-deleted' && !(elapsed(request.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, request.first) > 0),
   );
   if (deletion && adjacentOperations(model).get(deletion)?.next?.kind === 'topic-created') return null;
   const creation = operations.findLast(
-    ({ kind, origin }) => kind === 'topic-created' && isAfter(origin.last, from.last) && !isAfter(origin.first, to.last),
+    ({ kind, request }) => kind === 'topic-created' && isAfter(request.last, from.last) && !isAfter(request.first, to.last),
   );
   const wasTemporary = deletion !== undefined && isTemporaryTopic(model, deletion);
-  return { topic, deletion, creation, idChange, first: deletion?.origin.first ?? from.last, last: to.last, wasTemporary };
+  return { topic, deletion, creation, idChange, first: deletion?.request.first ?? from.last, last: to.last, wasTemporary };
 }

@@ -1,6 +1,4 @@
 import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
-import { elapsed, inOrder, isAfter } from '../../../origin/instants.ts';
-import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import {
   apiKeysOf,
   DESCRIBE_CONFIGS,
@@ -13,6 +11,8 @@ import {
 import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
+import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
+import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -129,10 +129,10 @@ export const routineFailures = derived((model): ReadonlySet<Failure> => {
 });
 
 /** Whether a client asked if a topic exists, and then created it. */
-function isCheckBeforeCreation(model: Model, { code, topic, origin, last }: Failure): boolean {
-  if (topic === null || !unknownTopicErrors.has(code) || recordApis.has(origin.apiKey)) return false;
+function isCheckBeforeCreation(model: Model, { code, topic, request, last }: Failure): boolean {
+  if (topic === null || !unknownTopicErrors.has(code) || recordApis.has(request.apiKey)) return false;
   return (creations(model).get(topic) ?? []).some(
-    ({ origin: { client, first } }) => client === origin.client && isAfter(first, last) && !(elapsed(last, first) > RECOVERY_MILLIS),
+    ({ request: { client, first } }) => client === request.client && isAfter(first, last) && !(elapsed(last, first) > RECOVERY_MILLIS),
   );
 }
 
@@ -142,11 +142,11 @@ function endedSoon({ code, first, recovered }: Failure): boolean {
 
 /** Whether a producer can't retry a Produce that failed, or didn't although the capture went on. */
 export function isFatalToProducer(model: Model, failure: Failure): boolean {
-  const { origin, code, recovered, last, topic } = failure;
-  if (origin.apiKey !== PRODUCE || recovered !== null) return false;
+  const { request, code, recovered, last, topic } = failure;
+  if (request.apiKey !== PRODUCE || recovered !== null) return false;
   if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
   // If another error came with it, the producer may have retried at a new leader that isn't captured.
-  const isAccompanied = (produceFailures(model).get(origin.client) ?? []).some(
+  const isAccompanied = (produceFailures(model).get(request.client) ?? []).some(
     (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
   );
   return !isAccompanied && elapsed(last, model.capture.end) >= LASTING.unendedMillis;
@@ -154,8 +154,8 @@ export function isFatalToProducer(model: Model, failure: Failure): boolean {
 
 const produceFailures = derived((model) =>
   indexed(
-    failuresOf(model).filter(({ origin, code }) => origin.apiKey === PRODUCE && code !== THROTTLED),
-    ({ origin }) => origin.client,
+    failuresOf(model).filter(({ request, code }) => request.apiKey === PRODUCE && code !== THROTTLED),
+    ({ request }) => request.client,
   ),
 );
 
@@ -164,14 +164,14 @@ type Verdict = 'minor' | 'notable' | 'harmful';
 
 function verdictInContext(model: Model, failure: Failure): Verdict {
   // The rule `clients-fenced` reports these.
-  if ([failure.origin, failure.latest].every((origin) => model.exclusiveIds.repeatedCommits.has(origin))) return 'minor';
+  if ([failure.request, failure.latest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
   if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
   const verdict = verdictOn(failure);
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
 
-function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): Verdict {
-  const { apiKey } = origin;
+function verdictOn({ code, request, recovered, longestCount, longestMillis }: Failure): Verdict {
+  const { apiKey } = request;
   if (code === THROTTLED) return 'notable';
   if (apiKey === FETCH && fetchErrors.has(code)) return 'minor';
   const isAboutConfigs = apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey);
@@ -180,7 +180,7 @@ function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Fai
   const isRepeated = longestCount >= LASTING.count;
   // Brokers retry all their requests to each other, until a session or an election has timed out.
   const isInternal =
-    origin.client.nodeId !== null ||
+    request.client.nodeId !== null ||
     (!dataPathApis.has(apiKey) && requiredAcl(apiKey, CLUSTER_AUTHORIZATION_FAILED)?.operation === 'CLUSTER_ACTION');
   const failed = isInternal && !isRepeated && !isAuthorizationError(code) ? 'notable' : 'harmful';
   if (errorFacts(apiKey, code).kind === 'failure') return failed;
@@ -191,17 +191,17 @@ function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Fai
   return isRepeated && recovered === null && notFoundErrors.has(code) ? 'notable' : 'minor';
 }
 
-function familyOf({ code, origin: { apiKey } }: Failure): ReportableError['family'] {
+function familyOf({ code, request: { apiKey } }: Failure): ReportableError['family'] {
   if (code === THROTTLED) return 'throttle';
   if (isAuthorizationError(code)) return 'acl';
   if (apiKey === SASL_HANDSHAKE || apiKey === SASL_AUTHENTICATE) return 'login';
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
-export function outageBehindFailure(model: Model, { code, origin, topic, first, longestSince }: Failure): Outage | undefined {
+export function outageBehindFailure(model: Model, { code, request, topic, first, longestSince }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
-  const isAffected = (outage: Outage) => topic === null || !recordApis.has(origin.apiKey) || mayHost(outage, topic);
-  return [longestSince, first, origin.first].map((at) => outageAt(model, origin.server, at, isAffected)).find(Boolean);
+  const isAffected = (outage: Outage) => topic === null || !recordApis.has(request.apiKey) || mayHost(outage, topic);
+  return [longestSince, first, request.first].map((at) => outageAt(model, request.server, at, isAffected)).find(Boolean);
 }
 
 /** The reportable errors of one family, grouped by cause and cluster. */
@@ -221,6 +221,6 @@ export function errorGroups(
 ): NonEmpty<ReportableError>[] {
   return errorsByCause(model, family).flatMap((errors) => {
     const groups = grouped(errors, ({ failure }) => identity(failure));
-    return groups.length <= MAX_GROUPS ? groups : grouped(errors, ({ failure }) => [failure.origin.apiKey, failure.code]);
+    return groups.length <= MAX_GROUPS ? groups : grouped(errors, ({ failure }) => [failure.request.apiKey, failure.code]);
   });
 }

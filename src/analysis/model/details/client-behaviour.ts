@@ -1,5 +1,5 @@
 import { interned } from '../../../base/collections.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { secondsOf } from '../series.ts';
 import { WaitingTime } from './waiting-time.ts';
@@ -24,11 +24,11 @@ export class ClientBehaviour {
   forAllTopics = 0;
   forAllKeys = 0;
 
-  answered({ apiKey, first, last }: Origin): void {
+  answered({ apiKey, first, last }: RequestInfo): void {
     interned(this.waits, apiKey, () => new WaitingTime()).add(secondsOf(first), secondsOf(last));
   }
 
-  sentBatch({ first }: Origin, timestamp: number): void {
+  sentBatch({ first }: RequestInfo, timestamp: number): void {
     const ageMillis = secondsOf(first) * 1000 - timestamp;
     this.isClockAhead ||= ageMillis < -1;
     this.recordAges.record(Math.max(0, ageMillis) * 1e6);

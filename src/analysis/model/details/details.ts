@@ -2,9 +2,9 @@
 // limited to the time window of `--since` and `--until`.
 
 import { MAX_GROUP_MEMBERS, MAX_TOPIC_NAMES } from '../../../limits.ts';
-import type { Client } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import type { Member } from '../members.ts';
 import type { Model } from '../model.ts';
 import { PerClusterStore } from '../per-cluster.ts';

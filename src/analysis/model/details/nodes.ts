@@ -1,7 +1,7 @@
 import { MAX_BROKER_ADDRESSES } from '../../../limits.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 
 export interface Advertised {
@@ -22,7 +22,7 @@ export interface AdvertisedListener extends Advertised {
 
 /** A log directory, as DescribeLogDirs last had it. */
 export interface Disk {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly path: string;
   readonly errorCode: number;
   /** Of its volume; null before version 4 (KIP-827), and if it is offline. */

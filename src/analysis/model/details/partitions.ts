@@ -1,8 +1,8 @@
 import { MAX_PARTITION_DETAILS } from '../../../limits.ts';
-import { isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { outcomeOf } from '../../../protocol/schema/produce-outcome.ts';
+import { isAfter } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 import { RETAINED_BATCHES } from '../retries.ts';
 import type { PartitionEvent, Produced } from '../traffic-events.ts';
@@ -32,15 +32,15 @@ export class UnconfirmedRecords {
   inFlight = 0;
   /** The capture lacks the response, or the part of it that is about this partition. */
   notCaptured = 0;
-  oldestInFlight: Origin | null = null;
+  oldestInFlight: RequestInfo | null = null;
 
-  add({ origin, errorCode, batches: { records } }: Produced): void {
-    const { responseState } = origin;
+  add({ request, errorCode, batches: { records } }: Produced): void {
+    const { responseState } = request;
     if (errorCode !== null || responseState === 'unanswered' || responseState === 'cut-short') this.timedOut += records;
     else if (responseState !== 'in-flight') this.notCaptured += records;
     else {
       this.inFlight += records;
-      this.oldestInFlight ??= origin;
+      this.oldestInFlight ??= request;
     }
   }
 }
@@ -56,12 +56,12 @@ export type OffsetKind = 'committed' | 'log start' | 'log end' | 'by time';
 /** An offset, and the exchange that had it. */
 export interface SeenOffset {
   readonly offset: number;
-  readonly origin: Origin;
+  readonly request: RequestInfo;
 }
 
 /** The offsets of one partition that one client was told, or asked for. */
 export class ClientOffsets implements PartitionEvent {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly topic: string;
   readonly partition: number;
   /** The first offset of each kind that it was told in the time window. */
@@ -75,15 +75,15 @@ export class ClientOffsets implements PartitionEvent {
   discarded = 0;
   readonly times = new RecordTimes();
 
-  constructor({ origin, topic, partition }: PartitionEvent) {
-    this.origin = origin;
+  constructor({ request, topic, partition }: PartitionEvent) {
+    this.request = request;
     this.topic = topic;
     this.partition = partition;
   }
 
   /** A request without a response is reported late, so it may still be the first. */
-  fetchedAt(offset: number, origin: Origin): void {
-    if (this.began === null || isAfter(this.began.origin.first, origin.first)) this.began = { offset, origin };
+  fetchedAt(offset: number, request: RequestInfo): void {
+    if (this.began === null || isAfter(this.began.request.first, request.first)) this.began = { offset, request };
   }
 }
 
@@ -105,14 +105,14 @@ export class PartitionDetails extends PerClusterStore {
   readonly diskSizes = this.map<string, DiskSize>('details of partitions', MAX_PARTITION_DETAILS);
 
   produced(event: Produced): void {
-    const { origin, batches, errorCode } = event;
-    const sent = this.sent.ensure(origin.server, keyOf(event), () => newSent(event));
+    const { request, batches, errorCode } = event;
+    const sent = this.sent.ensure(request.server, keyOf(event), () => newSent(event));
     sent.records += batches.records;
     sent.bytes += batches.bytes;
     sent.largestBatchBytes = Math.max(sent.largestBatchBytes, batches.bytes);
     sent.times.add(batches.records, batches.baseTimestamp, batches.maxTimestamp);
     const outcome = outcomeOf(errorCode);
-    if (outcome === 'unconfirmed' && origin.responseState !== 'not-expected') {
+    if (outcome === 'unconfirmed' && request.responseState !== 'not-expected') {
       sent.unconfirmed ??= new UnconfirmedRecords();
       sent.unconfirmed.add(event);
     }
@@ -126,12 +126,12 @@ export class PartitionDetails extends PerClusterStore {
   }
 
   offsetsOf(event: PartitionEvent): ClientOffsets {
-    return this.offsets.ensure(event.origin.server, keyOf(event), () => new ClientOffsets(event));
+    return this.offsets.ensure(event.request.server, keyOf(event), () => new ClientOffsets(event));
   }
 }
 
-function keyOf({ origin, topic, partition }: PartitionEvent): string {
-  return `${origin.client.serial} ${partition} ${topic}`;
+function keyOf({ request, topic, partition }: PartitionEvent): string {
+  return `${request.client.serial} ${partition} ${topic}`;
 }
 
 /** Whether the broker took the later batch for a retry of the earlier one. */
@@ -140,9 +140,9 @@ function isTakenFor({ batches: earlier, baseOffset }: Produced, { batches: later
   return isSameProducer && earlier.baseSequence === later.baseSequence && baseOffset === laterOffset;
 }
 
-function newSent({ origin, topic, partition }: PartitionEvent): Sent {
+function newSent({ request, topic, partition }: PartitionEvent): Sent {
   return {
-    origin,
+    request,
     topic,
     partition,
     records: 0,

@@ -1,6 +1,6 @@
 import { MAX_INSPECTED_BYTES, MAX_INSPECTED_RECORDS, MAX_TOPIC_NAMES } from '../../../limits.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Server } from '../../../request/server.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 import { Retries } from '../retries.ts';
 import type { Produced } from '../traffic-events.ts';

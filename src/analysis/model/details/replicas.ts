@@ -1,8 +1,8 @@
 import { countWhile } from '../../../base/collections.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_DETAILS } from '../../../limits.ts';
-import { isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { isAfter } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { PerClusterStore } from '../per-cluster.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import type { PartitionEvent } from '../traffic-events.ts';
@@ -32,7 +32,7 @@ interface Batch extends Mark {
  */
 export class Follower {
   /** Its latest Fetch that named the partition. */
-  origin: Origin;
+  request: RequestInfo;
   readonly delays = new SparseTimeHistogram();
   /** In order of offset. */
   readonly #fetches: Mark[] = [];
@@ -41,19 +41,19 @@ export class Follower {
   /** The Fetch that first passed this offset is no longer kept. */
   #forgottenOffset = -1;
 
-  constructor(origin: Origin) {
-    this.origin = origin;
+  constructor(request: RequestInfo) {
+    this.request = request;
   }
 
   get fetchOffset(): number | null {
     return this.#fetches.at(-1)?.offset ?? null;
   }
 
-  fetched(offset: number, origin: Origin): void {
-    const { first: at } = origin;
+  fetched(offset: number, request: RequestInfo): void {
+    const { first: at } = request;
     // A request without a response is reported late.
-    if (isAfter(this.origin.first, at)) return;
-    this.origin = origin;
+    if (isAfter(this.request.first, at)) return;
+    this.request = request;
     if (offset === this.fetchOffset) return;
     if (offset < (this.fetchOffset ?? 0)) {
       // It has truncated its log.
@@ -99,25 +99,25 @@ export class LeaderLog {
   /** The log end, which may be beyond the high watermark. */
   end: Mark | null = null;
 
-  constructor({ origin, topic, partition }: PartitionEvent) {
-    this.event = { origin, topic, partition };
+  constructor({ request, topic, partition }: PartitionEvent) {
+    this.event = { request, topic, partition };
   }
 
-  follower(nodeId: number, origin: Origin): Follower | undefined {
-    if (!this.followers.has(nodeId) && this.followers.size < MAX_FOLLOWERS) this.followers.set(nodeId, new Follower(origin));
+  follower(nodeId: number, request: RequestInfo): Follower | undefined {
+    if (!this.followers.has(nodeId) && this.followers.size < MAX_FOLLOWERS) this.followers.set(nodeId, new Follower(request));
     return this.followers.get(nodeId);
   }
 
   /** A response showed that the log reaches at least this offset. */
-  reaches(offset: number, { last: at }: Origin): void {
+  reaches(offset: number, { last: at }: RequestInfo): void {
     if (offset > (this.end?.offset ?? -1)) this.end = { offset, at };
   }
 
   /** `offset` is the one after the batch. It is below the known end if the log was truncated. */
-  appended(offset: number, origin: Origin, queuedNanos: number): void {
-    if (this.end !== null && isAfter(origin.first, this.end.at)) this.end = null;
-    this.reaches(offset, origin);
-    for (const follower of this.followers.values()) follower.appended({ offset, at: origin.first, queuedNanos });
+  appended(offset: number, request: RequestInfo, queuedNanos: number): void {
+    if (this.end !== null && isAfter(request.first, this.end.at)) this.end = null;
+    this.reaches(offset, request);
+    for (const follower of this.followers.values()) follower.appended({ offset, at: request.first, queuedNanos });
   }
 }
 
@@ -135,23 +135,23 @@ export class ReplicaDetails extends PerClusterStore {
   readonly logs = this.perCluster<string, LeaderLog>('details of partitions', MAX_PARTITION_DETAILS);
   readonly reassignments = this.perCluster<string, Reassignment>('details of partitions', MAX_PARTITION_DETAILS);
   /** The latest exchange that listed all reassignments of a cluster. */
-  readonly listings = this.perCluster<'latest', Origin>('clusters', MAX_BROKER_ADDRESSES);
+  readonly listings = this.perCluster<'latest', RequestInfo>('clusters', MAX_BROKER_ADDRESSES);
 
   logOf(event: PartitionEvent): LeaderLog {
-    return this.logs.ensure(event.origin.server, keyOf(event), () => new LeaderLog(event));
+    return this.logs.ensure(event.request.server, keyOf(event), () => new LeaderLog(event));
   }
 
   /** Only the logs that a follower fetches are kept. */
   appended(event: PartitionEvent, endOffset: number, queuedNanos: number): void {
-    this.logs.get(event.origin.server, keyOf(event))?.appended(endOffset, event.origin, queuedNanos);
+    this.logs.get(event.request.server, keyOf(event))?.appended(endOffset, event.request, queuedNanos);
   }
 
   reassigned(event: Reassignment): void {
-    this.reassignments.set(event.origin.server, `${event.partition} ${event.topic}`, event);
+    this.reassignments.set(event.request.server, `${event.partition} ${event.topic}`, event);
   }
 }
 
 /** By host, since producers and followers often use different listeners of a broker. Brokers on one host share the entry. */
-function keyOf({ origin, topic, partition }: PartitionEvent): string {
-  return `${origin.server.host} ${partition} ${topic}`;
+function keyOf({ request, topic, partition }: PartitionEvent): string {
+  return `${request.server.host} ${partition} ${topic}`;
 }

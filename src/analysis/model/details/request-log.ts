@@ -1,11 +1,11 @@
 import { withoutQuarter } from '../../../base/collections.ts';
 import { MAX_API_USAGES, MAX_STORE_TEXT, MAX_SUMMARY_ROWS } from '../../../limits.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
 import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Call, type Closing, wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { Store } from '../bounded.ts';
-import { originText } from '../clients.ts';
+import { senderTextLength } from '../clients.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ResponseCounts } from '../requests.ts';
 
@@ -29,7 +29,7 @@ const SUMS = [
 /** The requests of one API that one client sent to one server. */
 export class ApiUsage extends ResponseCounts {
   /** The first request. */
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly versions: number[] = [];
   /** The exchanges of which the capture lacks bytes, or that can't be decoded. */
   damaged = 0;
@@ -46,10 +46,10 @@ export class ApiUsage extends ResponseCounts {
   /** It has been added to the totals of its server, and must not count further requests. */
   isDropped = false;
 
-  constructor(origin: Origin) {
+  constructor(request: RequestInfo) {
     super();
-    this.origin = origin;
-    this.last = this.lastSent = origin.first;
+    this.request = request;
+    this.last = this.lastSent = request.first;
   }
 
   add(call: Call): void {
@@ -113,7 +113,7 @@ export class ConnectionLog {
 
   /** The oldest request that had no whole response at the close, else the last request. A broker may still respond after a FIN. */
   requestAt({ at }: Closing): SentRequest | null {
-    return this.#inFlight.find((request) => isAnsweredAfter(request, at)) ?? this.waiting ?? this.latest;
+    return this.#inFlight.find((sentRequest) => isAnsweredAfter(sentRequest, at)) ?? this.waiting ?? this.latest;
   }
 }
 
@@ -123,9 +123,9 @@ function isAnsweredAfter({ call: { response } }: SentRequest, at: PacketPosition
 
 /** The end of a connection that carried requests. */
 export interface Close extends Closing {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   /** The oldest request without a whole response, else the last request. */
-  readonly request: SentRequest;
+  readonly sentRequest: SentRequest;
   /** The number of requests on the connection. */
   readonly requests: number;
   /** Its ApiVersions was refused, and not sent again. */
@@ -134,16 +134,18 @@ export interface Close extends Closing {
 
 /** How many topics a Metadata request for all topics returned. */
 export interface TopicListing {
-  readonly origin: Origin;
+  readonly request: RequestInfo;
   readonly topics: number;
 }
 
 /** The requests of each client, and what came just before each error and each close. */
 export class RequestLog extends Store {
   readonly usages = new Map<string, ApiUsage>();
-  /** For each server and API, the sum of the usages that were dropped. The client in its `origin` has no meaning. */
-  readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
-  readonly closes = this.list<Close>('closed connections', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
+  /** For each server and API, the sum of the usages that were dropped. The client in its `request` has no meaning. */
+  readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ request }) =>
+    senderTextLength(request),
+  );
+  readonly closes = this.list<Close>('closed connections', MAX_SUMMARY_ROWS, ({ request }) => senderTextLength(request));
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
   readonly failed = new WeakMap<PacketPosition, SentRequest>();
   /** For each client: its first listing, and the first one with the latest count. */
@@ -151,14 +153,14 @@ export class RequestLog extends Store {
   /** The characters from the capture that `usages` hold. */
   #usageText = 0;
 
-  usageOf(origin: Origin): ApiUsage {
-    const key = `${origin.client.serial} ${origin.apiKey} ${origin.server}`;
+  usageOf(request: RequestInfo): ApiUsage {
+    const key = `${request.client.serial} ${request.apiKey} ${request.server}`;
     let usage = this.usages.get(key);
     if (usage === undefined) {
       while (this.usages.size >= MAX_API_USAGES || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
-      usage = new ApiUsage(origin);
+      usage = new ApiUsage(request);
       this.usages.set(key, usage);
-      this.#usageText += originText(origin);
+      this.#usageText += senderTextLength(request);
     }
     return usage;
   }
@@ -166,18 +168,18 @@ export class RequestLog extends Store {
   #dropQuietestQuarter(): void {
     const [, dropped] = withoutQuarter([...this.usages], ([, { requests }]) => requests);
     for (const [key, usage] of dropped) {
-      const { origin } = usage;
-      this.droppedUsages.ensure(`${origin.apiKey} ${origin.server}`, () => new ApiUsage(origin)).include(usage);
+      const { request } = usage;
+      this.droppedUsages.ensure(`${request.apiKey} ${request.server}`, () => new ApiUsage(request)).include(usage);
       usage.isDropped = true;
       this.usages.delete(key);
-      this.#usageText -= originText(origin);
+      this.#usageText -= senderTextLength(request);
       this.limits.drop('request counts of single clients');
     }
   }
 
   listed(listing: TopicListing): void {
-    const known = this.listings.get(listing.origin.client);
-    if (known === undefined) this.listings.set(listing.origin.client, { first: listing, latest: listing });
+    const known = this.listings.get(listing.request.client);
+    if (known === undefined) this.listings.set(listing.request.client, { first: listing, latest: listing });
     else if (known.latest.topics !== listing.topics) known.latest = listing;
   }
 }

@@ -1,11 +1,11 @@
 import { grantMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
 import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
 import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/quotas.ts';
+import { spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { namedResource } from '../../entities/resources.ts';
 import * as say from '../../findings/say.ts';
@@ -20,7 +20,7 @@ import { sentences, table } from './table.ts';
 export class AccessConcerns {
   readonly #facts: PageFacts;
   /** A request of each of the subjects' clients, with its principal. */
-  readonly #origins: readonly Origin[];
+  readonly #requests: readonly RequestInfo[];
   readonly #principals: ReadonlySet<string | null>;
   /** The subjects, and the resources that they were refused. */
   readonly #resources: readonly NamedResource[];
@@ -30,8 +30,8 @@ export class AccessConcerns {
     const profiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
     const refused = failuresOfClients(facts, clients).flatMap(({ resource }) => resource ?? []);
     this.#facts = facts;
-    this.#origins = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.latest, principal: principals[0] ?? null }));
-    this.#principals = new Set(this.#origins.flatMap((origin) => [ANY_PRINCIPAL, principalOf(model, origin)]));
+    this.#requests = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.latest, principal: principals[0] ?? null }));
+    this.#principals = new Set(this.#requests.flatMap((request) => [ANY_PRINCIPAL, principalOf(model, request)]));
     this.#resources = [...[...topics, ...groups].map(namedResource), ...refused];
   }
 
@@ -40,9 +40,9 @@ export class AccessConcerns {
   }
 
   /** A request of a client to which a quota may apply. A client whose login the capture lacks may be any user. */
-  limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): Origin | undefined {
-    return this.#origins.find((origin) => {
-      const { user, clientId } = quotaClientOf(this.#facts.model, origin);
+  limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
+    return this.#requests.find((request) => {
+      const { user, clientId } = quotaClientOf(this.#facts.model, request);
       const client = { user: user ?? userOfQuota({ entity }), clientId };
       return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
     });
@@ -53,7 +53,7 @@ export class AccessConcerns {
 const lastEvidence = oncePerCapture((facts) => {
   const { operations } = facts.model;
   const evidence = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const times = evidence.map(({ origin }) => origin.last).filter((at) => facts.hasHappened(at));
+  const times = evidence.map(({ request }) => request.last).filter((at) => facts.hasHappened(at));
   return times.length === 0 ? null : spanOf(times).last;
 });
 
@@ -65,11 +65,11 @@ export function accessSection(facts: PageFacts, subjects: Subjects, server: Serv
   const { acls, quotas } = accessControlAt(model, server);
   const concerns = new AccessConcerns(facts, subjects);
   const quotaRows = facts.visit(quotas.entriesAt({ at })).flatMap((quota) => {
-    const origin = concerns.limitedBy(quota);
-    if (origin === undefined) return [];
-    const isFirst = quotasFor(model, { ...origin, last: at }, quota.key)[0] === quota;
+    const request = concerns.limitedBy(quota);
+    if (request === undefined) return [];
+    const isFirst = quotasFor(model, { ...request, last: at }, quota.key)[0] === quota;
     const verdict = isFirst ? 'of those seen, this one applies' : 'another one takes precedence';
-    const doubt = quotaClientOf(model, origin).user === null && 'the login was not seen, so it is unknown which quota applies';
+    const doubt = quotaClientOf(model, request).user === null && 'the login was not seen, so it is unknown which quota applies';
     return { weight: 2 + Number(isFirst), text: [message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`, plain(doubt || verdict)] };
   });
   const aclRows = facts

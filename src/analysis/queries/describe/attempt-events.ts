@@ -1,7 +1,7 @@
 import { countWhile, grouped, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
+import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';

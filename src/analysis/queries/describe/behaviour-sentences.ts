@@ -1,7 +1,7 @@
 import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-behaviour.ts';
@@ -13,10 +13,10 @@ import { millis } from './table.ts';
 
 /** Where the time of some clients goes, and what they ask for. `usages` are all their requests. */
 export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]): Sentences {
-  const all = unique(usages, ({ origin }) => origin.client).flatMap((client) => facts.details.behaviours.get(client) ?? []);
+  const all = unique(usages, ({ request }) => request.client).flatMap((client) => facts.details.behaviours.get(client) ?? []);
   const sum = (member: 'sharedConnections' | 'producesDuringFetch' | 'producesAfterFetch' | 'forAllKeys' | 'forAllTopics') =>
     sumOf(all, (each) => each[member]);
-  const ofApi = (apiKey: number) => usages.filter(({ origin }) => origin.apiKey === apiKey);
+  const ofApi = (apiKey: number) => usages.filter(({ request }) => request.apiKey === apiKey);
   const share = (part: number, apiKey: number) =>
     message`${say.number(part)} of ${say.number(sumOf(ofApi(apiKey), ({ requests }) => requests))} ${say.api(apiKey)} requests`;
   const refreshes = ofApi(METADATA).map(({ lastSent }) => lastSent);
@@ -44,12 +44,12 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
 
 /** Requests of several APIs can wait at the same time, so the shares may add up to more than 100 %. */
 function waitingSentence(facts: PageFacts, usages: readonly ApiUsage[], all: readonly ClientBehaviour[]): Message | false {
-  const activeMillis = sumOf([...indexed(usages, ({ origin }) => origin.client).values()], (own) => {
-    const { first, last } = spanOf(own.map(({ origin, last }) => ({ first: origin.first, last })));
+  const activeMillis = sumOf([...indexed(usages, ({ request }) => request.client).values()], (own) => {
+    const { first, last } = spanOf(own.map(({ request, last }) => ({ first: request.first, last })));
     return elapsed(first, last);
   });
   const shares = Array.from(
-    indexed(usages, ({ origin }) => origin.apiKey),
+    indexed(usages, ({ request }) => request.apiKey),
     ([apiKey, same]) => ({
       apiKey,
       percent: (100 * 1000 * sumOf(all, ({ waits }) => waits.get(apiKey)?.seconds ?? 0)) / activeMillis,

@@ -6,12 +6,12 @@ import { actionMessage, effectMessage, readBackMessage, valuesMessage } from '..
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import { spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -39,7 +39,7 @@ import { concerning, keysOf, type Mentioned, NO_SUBJECTS, type Subjects, soleCli
 import { movedKeySentences } from './topic-sections.ts';
 
 /** The keys of a write's author and resource. Which subjects a broker's config concerns is left to {@link mentionedIn}. */
-function keysOfWrite(facts: PageFacts, resource: Resource, server: Server, by: Origin | null): unknown[] {
+function keysOfWrite(facts: PageFacts, resource: Resource, server: Server, by: RequestInfo | null): unknown[] {
   if (resource.type === BROKER || resource.type === BROKER_LOGGER) return [ANY_SUBJECT];
   return keysOf({ ...mentionedIn(facts, NO_SUBJECTS, resource, [], server), clients: by ? [by.client] : [] });
 }
@@ -62,14 +62,14 @@ const otherWritesAbout = lookup(
 /** The config changes and admin operations that concern the subjects, or that they made. Refused config changes are included. */
 export function changeSection(facts: PageFacts, subjects: Subjects): Section {
   const isConcerned = concerning(subjects);
-  const isAbout = (resource: Resource, keys: readonly string[], server: Server, by: Origin | null) =>
+  const isAbout = (resource: Resource, keys: readonly string[], server: Server, by: RequestInfo | null) =>
     isConcerned({ ...mentionedIn(facts, subjects, resource, keys, server), clients: by ? [by.client] : [] });
   const changes = changesAbout(facts, keysOf(subjects)).filter(({ resource, key, server, by }) => isAbout(resource, [key], server, by));
   const editedKeys = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
   const writes = otherWritesAbout(facts, keysOf(subjects)).filter((write) =>
     isAbout(write.resource, editedKeys(write), write.server, write),
   );
-  const actor: Actor = (origin) => (origin.client === soleClient(subjects) ? plain('the client') : say.actor(origin));
+  const actor: Actor = (request) => (request.client === soleClient(subjects) ? plain('the client') : say.actor(request));
   const events = [
     ...changeEvents(facts, changes, actor),
     ...writeEvents(facts, writes, actor),
@@ -103,7 +103,7 @@ function mentionedIn(
 }
 
 /** The sender of a request; on a client's own page, `the client`. */
-type Actor = (origin: Origin) => Message;
+type Actor = (request: RequestInfo) => Message;
 
 /** One event for equal changes of one client. A request that deletes keys which may never have been set often names dozens of them. */
 function changeEvents({ model }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
@@ -188,10 +188,10 @@ function targetsOf(operation: Operation): Mentioned | null {
 }
 
 const operationsNaming = lookup(
-  ({ model, scope }) => adminOperations(model).filter(({ kind, origin }) => kind !== 'topic-created' && scope.overlaps(origin.first)),
+  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlaps(request.first)),
   (operation) => {
     const targets = targetsOf(operation);
-    return targets ? keysOf({ ...targets, clients: [operation.origin.client] }) : [ANY_SUBJECT];
+    return targets ? keysOf({ ...targets, clients: [operation.request.client] }) : [ANY_SUBJECT];
   },
 );
 
@@ -205,19 +205,19 @@ function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
     return 'user' in operation ? refusedUsers.has(operation.user) : access.limitedBy(operation) !== undefined;
   };
   return operationsNaming(facts, keysOf(subjects)).filter(
-    (operation) => isConcerned({ clients: [operation.origin.client] }) || isAbout(operation),
+    (operation) => isConcerned({ clients: [operation.request.client] }) || isAbout(operation),
   );
 }
 
 function operationEvents(facts: PageFacts, operations: readonly Operation[], actor: Actor): Event[] {
-  return grouped(operations, (each) => [each.origin.client.serial, { ...each, origin: null, target: null }]).map((alike) => ({
-    ...spanOf(alike.map(({ origin }) => origin.first)),
+  return grouped(operations, (each) => [each.request.client.serial, { ...each, request: null, target: null }]).map((alike) => ({
+    ...spanOf(alike.map(({ request }) => request.first)),
     weight: 3,
     text: () => {
       const [operation] = alike;
       return [
-        message`${actor(operation.origin)} ${operationMessage(operation)}${repeatsOf(alike.length, 1)}`,
-        ...(operation.kind === 'partitions-added' ? movedKeySentences(facts, operation.topic, operation.origin.first) : []),
+        message`${actor(operation.request)} ${operationMessage(operation)}${repeatsOf(alike.length, 1)}`,
+        ...(operation.kind === 'partitions-added' ? movedKeySentences(facts, operation.topic, operation.request.first) : []),
       ];
     },
   }));
@@ -249,14 +249,14 @@ const increasesOfTopics = lookup(
 /** Such a change happened between the last response with the old count and the first one with the new count. */
 function increaseEvents(facts: PageFacts, { topics }: Subjects): Event[] {
   return increasesOfTopics(facts, topics)
-    .filter(({ from, to }) => facts.scope.overlaps(from.origin.last, to.origin.last))
+    .filter(({ from, to }) => facts.scope.overlaps(from.request.last, to.request.last))
     .map((increase) => ({
-      first: increase.from.origin.last,
-      last: increase.to.origin.last,
+      first: increase.from.request.last,
+      last: increase.to.request.last,
       weight: 3,
       text: () => [
         increaseMessage([increase]),
-        ...movedKeySentences(facts, increase.topic, increase.from.origin.last),
+        ...movedKeySentences(facts, increase.topic, increase.from.request.last),
         ...increaseSourceSentences([increase]),
       ],
     }));

@@ -1,7 +1,7 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import type { ResponseState } from '../../../pipeline/kafka/exchange.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
@@ -47,12 +47,12 @@ const closesAbout = lookup(
       .map((close) => closedConnection(close, resetByNetwork))
       .filter((close) => !isOrderly(close));
   },
-  ({ by, origin: { client, server }, request }, { model }) => [
+  ({ by, request: { client, server }, sentRequest }, { model }) => [
     by === 'server' ? client : null,
     ...keysOf({
       clients: [client],
       brokers: [brokerAt(model, server)],
-      topics: request.topics.map(({ topic }) => topicAt(model, topic, server)),
+      topics: sentRequest.topics.map(({ topic }) => topicAt(model, topic, server)),
     }),
   ],
 );
@@ -61,14 +61,14 @@ const closesAbout = lookup(
 export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
   const { model } = facts;
   // The last request of a topic's client need not name the topic. An incremental Fetch, for example, names none.
-  const users = flowsAbout(facts, subjects.topics).map(({ origin }) => origin.client);
+  const users = flowsAbout(facts, subjects.topics).map(({ request }) => request.client);
   const closes = closesAbout(facts, [...keysOf(subjects), ...users]);
   // The closes by a server are not told apart by API, because a shutdown interrupts requests of every kind.
-  const kindOf = ({ closer, stage, beganWithReset, origin }: ClosedConnection) => [
+  const kindOf = ({ closer, stage, beganWithReset, request }: ClosedConnection) => [
     closer,
     stage,
     beganWithReset,
-    closer === 'server' ? `${origin.server}` : origin.apiKey,
+    closer === 'server' ? `${request.server}` : request.apiKey,
   ];
   return grouped(closes, kindOf).map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
@@ -78,7 +78,7 @@ export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
 }
 
 function closedConnection(close: Close, resetByNetwork: ReadonlySet<number>): ClosedConnection {
-  const { call } = close.request;
+  const { call } = close.sentRequest;
   const response = call.response && !isAfter(call.response.first, close.at) ? call.response : null;
   const stage = STAGES[call.responseState];
   return {
@@ -90,11 +90,11 @@ function closedConnection(close: Close, resetByNetwork: ReadonlySet<number>): Cl
   };
 }
 
-function isOrderly({ closer, stage, delayMillis, beganWithReset, request }: ClosedConnection): boolean {
+function isOrderly({ closer, stage, delayMillis, beganWithReset, sentRequest }: ClosedConnection): boolean {
   if (closer !== 'client' || stage === 'cut') return false;
   if (stage === 'unseen' || Number.isNaN(delayMillis)) return true;
   const isPrompt = delayMillis < SHUTDOWN_MILLIS;
-  if (stage === 'waiting') return isPrompt || delayMillis <= Math.min(request.declared?.maxWaitMs ?? 0, LONG_POLL_MILLIS);
+  if (stage === 'waiting') return isPrompt || delayMillis <= Math.min(sentRequest.declared?.maxWaitMs ?? 0, LONG_POLL_MILLIS);
   // A reset right after a response shows that the client left some of it unread (RFC 2525, section 2.17).
   return !(beganWithReset && isPrompt);
 }
@@ -102,8 +102,8 @@ function isOrderly({ closer, stage, delayMillis, beganWithReset, request }: Clos
 /** `broker 1 closed 5 connections of client "a"` */
 function whoClosed(model: Model, subjects: Subjects, closes: NonEmpty<ClosedConnection>): Message {
   const [{ closer, beganWithReset }] = closes;
-  const clients = soleClient(subjects) ? null : say.clients(unique(closes, ({ origin }) => origin.client));
-  const brokers = say.brokers(closes.map(({ origin }) => brokerAt(model, origin.server)));
+  const clients = soleClient(subjects) ? null : say.clients(unique(closes, ({ request }) => request.client));
+  const brokers = say.brokers(closes.map(({ request }) => brokerAt(model, request.server)));
   const what = message`${beganWithReset ? 'reset' : 'closed'} ${say.counted(closes.length, 'connection')}`;
   const whose = clients ? message` of ${clients}` : [];
   return {
@@ -115,9 +115,9 @@ function whoClosed(model: Model, subjects: Subjects, closes: NonEmpty<ClosedConn
 
 /** `30 s after Fetch v12, before any response` */
 function whenClosed(closes: NonEmpty<ClosedConnection>): Message {
-  const requests = say.listed(closes.map(({ request }) => requestName(request)));
+  const requests = say.listed(closes.map(({ sentRequest }) => requestName(sentRequest)));
   const delays = closes.map(({ delayMillis }) => delayMillis);
-  const sizes = closes.map(({ request }) => request.call.response?.bytes ?? 0);
+  const sizes = closes.map(({ sentRequest }) => sentRequest.call.response?.bytes ?? 0);
   const [delay, response] = [range(delays, say.duration), message`a response (${range(sizes, amount)}) to ${requests}`];
   return {
     sent: message`${delay} after ${requests}`,
@@ -130,15 +130,15 @@ function whenClosed(closes: NonEmpty<ClosedConnection>): Message {
 
 /** What the last requests had in common, if they are of one API. */
 function requestFacts(model: Model, closes: NonEmpty<ClosedConnection>): Sentences {
-  const [{ request, closer, stage, origin }, ...others] = closes;
-  if (others.some((other) => other.origin.apiKey !== origin.apiKey)) return [];
+  const [{ sentRequest, closer, stage, request }, ...others] = closes;
+  if (others.some((other) => other.request.apiKey !== request.apiKey)) return [];
   const positions = closes.map(({ requests }) => requests);
   return [
     closer === 'server' &&
       positions.every((position) => position <= 2) &&
       message`that was request ${range(positions, say.number)} on the connection`,
     closes.every(({ isUnnegotiated }) => isUnnegotiated) && plain('the server had refused ApiVersions, and the client had not asked again'),
-    ...contextOf(model, [request, ...others.map((other) => other.request)], 'closes'),
-    closer === 'client' && fetchLimitSentence(request, stage === 'waiting'),
+    ...contextOf(model, [sentRequest, ...others.map((other) => other.sentRequest)], 'closes'),
+    closer === 'client' && fetchLimitSentence(sentRequest, stage === 'waiting'),
   ];
 }

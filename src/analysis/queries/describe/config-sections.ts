@@ -8,7 +8,6 @@ import { allDescriptions } from '../../../configs/writes.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageText, plain, typed } from '../../../contract/message.ts';
 import { plainName } from '../../../contract/resource-text.ts';
-import { spanOf } from '../../../origin/instants.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, parentLoggers } from '../../../protocol/schema/config-verdicts.ts';
@@ -23,6 +22,7 @@ import {
   STATIC_BROKER_CONFIG,
   TOPIC,
 } from '../../../protocol/schema/enums.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

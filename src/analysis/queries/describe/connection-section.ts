@@ -1,10 +1,10 @@
 import { indexed } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { type Connection, isForKafka, type Outcome } from '../../entities/connections.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -104,7 +104,7 @@ export function coordinatorCaveats(facts: PageFacts, coordinators: readonly Brok
 
 /** About the brokers of the clusters that these requests went to. */
 export function clusterCaveats(facts: PageFacts, usages: PageFacts['usages']): Sentences {
-  const clusterIds = new Set(usages.map(({ origin }) => brokerAt(facts.model, origin.server).clusterId));
+  const clusterIds = new Set(usages.map(({ request }) => brokerAt(facts.model, request.server).clusterId));
   const brokers = facts.brokers.members.filter(({ clusterId }) => clusterIds.size === 0 || clusterIds.has(clusterId));
   if (brokers.length === 0) return unknownBrokersCaveats(facts, plain('which brokers the cluster has'));
   return uncapturedBrokersCaveats(facts, brokers, say.brokers);
@@ -116,9 +116,9 @@ export function brokerCaveats(facts: PageFacts, broker: Broker): Sentences {
 
 /** About the Produce and Fetch exchanges whose topics or records may not have been read. */
 export function damageCaveat(usages: PageFacts['usages']): Message | false {
-  const damagedUsages = usages.filter(({ origin, damaged }) => damaged > 0 && recordApis.has(origin.apiKey));
+  const damagedUsages = usages.filter(({ request, damaged }) => damaged > 0 && recordApis.has(request.apiKey));
   const counts = Array.from(
-    indexed(damagedUsages, ({ origin }) => origin.apiKey),
+    indexed(damagedUsages, ({ request }) => request.apiKey),
     ([apiKey, all]) => message`${say.number(sumOf(all, ({ damaged }) => damaged))} ${say.api(apiKey)}`,
   );
   return counts.length > 0 && message`counts may be too low, since some exchanges can't be read whole: ${say.listed(counts)}`;

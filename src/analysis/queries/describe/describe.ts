@@ -105,7 +105,7 @@ function* replicaRows({ replicas }: PageFacts, { topics, brokers }: Subjects): G
 function trafficTest(facts: PageFacts, { topics, groups, clients }: Subjects): (row: TrafficRow) => boolean {
   const topicNames = new Set(topics.map(({ name }) => name));
   const own = new Set(clients);
-  const ownGroups = facts.flows.flatMap((flow) => (own.has(flow.origin.client) ? facts.groupsOf(flow) : []));
+  const ownGroups = facts.flows.flatMap((flow) => (own.has(flow.request.client) ? facts.groupsOf(flow) : []));
   const [groupIds, lagIds] = [new Set(groups.map(({ id }) => id)), new Set(ownGroups.map(({ id }) => id))];
   const senders = new Set(clients.map(({ id, host }) => `${hostText(host)} ${id}`));
   return (row) => {

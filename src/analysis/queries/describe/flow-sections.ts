@@ -1,7 +1,7 @@
 import { grouped, indexed, interned, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client } from '../../../request/request-info.ts';
 import type { Loss } from '../../entities/losses.ts';
 import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
@@ -73,11 +73,11 @@ function rowsOf({ model, isFull }: PageFacts, flows: readonly Flow[], { about }:
 }
 
 export function nameColumns({ flows, about }: FlowView): Column<Flow & Pick<FlowSum, 'service'>>[] {
-  const clients = flows.map(({ origin }) => origin.client);
+  const clients = flows.map(({ request }) => request.client);
   const nameOf = about === 'clients' || about === 'services' ? namesOnOwnPage(clients) : clientNames(clients);
   const client = {
     heading: 'client',
-    of: (flow: Flow & Pick<FlowSum, 'service'>) => flow.service ?? nameOf(flow.origin.client),
+    of: (flow: Flow & Pick<FlowSum, 'service'>) => flow.service ?? nameOf(flow.request.client),
     isName: true,
     ifSame: after('client'),
   } as const;
@@ -121,7 +121,7 @@ const duplicatesInFlows = lookup(
 function emptySection(title: string, noun: 'reads' | 'writes', { uncertain = [] }: FlowView): Section {
   const flows = uncertain.filter(({ role }) => role === (noun === 'reads' ? 'consumer' : 'producer'));
   if (flows.length === 0) return { title, absent: noun };
-  const clients = say.clientOrCount(flows.map(({ origin }) => origin.client));
+  const clients = say.clientOrCount(flows.map(({ request }) => request.client));
   return { title, note: message`unknown: the ${noun} of ${clients} have only a topic id` };
 }
 
@@ -144,10 +144,10 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
   // Later requests are queued behind an overdue one.
   const overdue = ({ oldestInFlight, inFlight }: UnconfirmedRecords) => (oldestInFlight && isOverdue(model, oldestInFlight) ? inFlight : 0);
   const idempotence = ({ instances }: FlowSum) => {
-    const values = instances.flatMap(({ origin }) => model.profiles.of(origin.client)?.settings.get('enable.idempotence') ?? []);
+    const values = instances.flatMap(({ request }) => model.profiles.of(request.client)?.settings.get('enable.idempotence') ?? []);
     return values.length > 0 ? plain(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
   };
-  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => scope.overlaps(retry.origin.first));
+  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => scope.overlaps(retry.request.first));
   return table(
     facts,
     title,
@@ -197,19 +197,19 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
 
 const lossesInFlows = lookup(
   ({ scope }) => lossesIn(scope),
-  ({ origin, partition: { topic } }) => [flowKey({ origin, topic })],
+  ({ request, partition: { topic } }) => [flowKey({ request, topic })],
 );
 
 /** A row for each run of lost records of the page's writers. */
 export function lossSection(facts: PageFacts, { flows, about }: FlowView): Section {
   const losses = lossesInFlows(facts, flows.filter(({ role }) => role === 'producer').map(flowKey));
-  const runs = grouped(losses, ({ origin, partition, missingAt }) => [
-    origin.client.serial,
-    origin.endpoint,
+  const runs = grouped(losses, ({ request, partition, missingAt }) => [
+    request.client.serial,
+    request.endpoint,
     partition,
     say.broker(missingAt),
   ]);
-  const nameOf = clientNames(losses.map(({ origin }) => origin.client));
+  const nameOf = clientNames(losses.map(({ request }) => request.client));
   const offsetsOf = (run: readonly Loss[]) => run.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
   const recordsOf = (run: readonly Loss[]) => sumOf(run, ({ records }) => records);
   return table(
@@ -217,7 +217,7 @@ export function lossSection(facts: PageFacts, { flows, about }: FlowView): Secti
     'Lost records',
     runs,
     [
-      about !== 'client' && { heading: 'client', of: ([{ origin }]) => nameOf(origin.client), ifSame: after('client') },
+      about !== 'client' && { heading: 'client', of: ([{ request }]) => nameOf(request.client), ifSame: after('client') },
       about !== 'topic' && topicColumn(([{ partition }]) => partition.topic),
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}` },
       quantityColumn(facts, 'lost', (run: readonly Loss[]) => count(recordsOf(run), true)),
@@ -237,23 +237,23 @@ function duplicateSentence({ records, distinctRecords, isProven, original, retry
   const outcome = isProven
     ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
     : plain('one of the copies got no acknowledgement');
-  return message`${say.client(retry.origin.client)} sent ${say.counted(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
+  return message`${say.client(retry.request.client)} sent ${say.counted(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
 }
 
 /** A client's own page has its transactions in its profile. */
 function transactionSentence(
   { model, scope }: PageFacts,
-  { origin, topic, transactionsCommitted, transactionsAborted }: Flow,
+  { request, topic, transactionsCommitted, transactionsAborted }: Flow,
 ): Message | false {
-  const open = model.transactions.openOf(origin.client).filter((each) => scope.overlaps(each.origin.first, null));
+  const open = model.transactions.openOf(request.client).filter((each) => scope.overlaps(each.request.first, null));
   const hasOpen = open.some((each) => topicsWrittenBy(model, each).includes(topic));
   if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return false;
   const ended = message`${transactionsCommitted} committed, ${transactionsAborted} aborted`;
-  return message`transactions of ${say.client(origin.client)} in ${say.topic(topic)}: ${ended}${hasOpen ? '; it had one open at the end' : ''}`;
+  return message`transactions of ${say.client(request.client)} in ${say.topic(topic)}: ${ended}${hasOpen ? '; it had one open at the end' : ''}`;
 }
 
-function writeSentences({ origin, recordsDeduplicated: again }: Flow, sent: PageFacts['sent']): Sentences {
-  const who = say.client(origin.client);
+function writeSentences({ request, recordsDeduplicated: again }: Flow, sent: PageFacts['sent']): Sentences {
+  const who = say.client(request.client);
   const reused = Math.min(
     again,
     sumOf(sent, (each) => each.withUsedSequence),
@@ -293,7 +293,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
   ];
   const inSeveral = unique(
     flows.filter((flow) => facts.groupsOf(flow).length > 1),
-    ({ origin }) => origin.client,
+    ({ request }) => request.client,
   );
   return table(
     facts,
@@ -328,7 +328,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
 }
 
 /** Fetch positions cover the whole capture, so this is unknown for a time window. */
-function partialConsumerSentence({ model, scope }: PageFacts, { origin: { client }, topic }: Flow): Message | undefined {
+function partialConsumerSentence({ model, scope }: PageFacts, { request: { client }, topic }: Flow): Message | undefined {
   const consumer = scope.filter === null ? partialConsumersOf(model, topic).get(client) : undefined;
   if (consumer === undefined) return undefined;
   const indexes = (all: readonly Partition[]) =>
@@ -341,8 +341,8 @@ function partialConsumerSentence({ model, scope }: PageFacts, { origin: { client
 const rereadCounter = oncePerCapture(({ model, scope }) => {
   const known = new Map<Client, ReadonlyMap<Flow, number>>();
   return (flow: Flow) => {
-    const profile = scope.filter === null ? model.profiles.of(flow.origin.client) : undefined;
+    const profile = scope.filter === null ? model.profiles.of(flow.request.client) : undefined;
     const countsOf = () => new Map(profile && factsOf(model, profile).reads.map((read) => [read.flow, read.recordsAgain]));
-    return interned(known, flow.origin.client, countsOf).get(flow);
+    return interned(known, flow.request.client, countsOf).get(flow);
   };
 });

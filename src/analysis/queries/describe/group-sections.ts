@@ -1,9 +1,9 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
 import { OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -32,8 +32,8 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
   const { model } = facts;
   const members = groups.flatMap((group) => facts.membersOf(group));
   const nameOf = memberNames(facts, members);
-  const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ origin }) => origin.apiKey === OFFSET_COMMIT);
-  const committers = outsideCommitsToGroups(facts, groups).flatMap(({ group, origin: { client, first } }) =>
+  const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
+  const committers = outsideCommitsToGroups(facts, groups).flatMap(({ group, request: { client, first } }) =>
     facts.hasHappened(first) && hasCommitted(client) && !isMemberOf(model, client, group) ? client : [],
   );
   if (members.length + committers.length === 0) return { title, absent: 'members' };
@@ -81,7 +81,7 @@ export function describedMembersOf(facts: PageFacts, group: Group): (DescribedMe
   const description = facts.descriptionOf(group);
   if (description === undefined) return [];
   const seen = new Set(membersOf(facts.model, group).flatMap(({ id, firstId }) => [id, firstId]));
-  return description.members.flatMap((member) => (seen.has(member.memberId) ? [] : { ...member, origin: description.origin }));
+  return description.members.flatMap((member) => (seen.has(member.memberId) ? [] : { ...member, request: description.request }));
 }
 
 /** The members whose requests are in the capture, and those that only the coordinator listed. */
@@ -89,11 +89,11 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
   const seen = memberSection(facts, 'Members', [group]);
   const description = facts.descriptionOf(group);
   if (description === undefined) return [seen];
-  const { origin, confirmed, state, members } = description;
+  const { request, confirmed, state, members } = description;
   const others = describedMembersOf(facts, group);
   if (others.length === 0 && members.length > 0) return [seen];
-  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : origin.last);
-  const source = message`${say.api(origin.apiKey)} at ${at}, when the group's state was ${name('text', state)}`;
+  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : request.last);
+  const source = message`${say.api(request.apiKey)} at ${at}, when the group's state was ${name('text', state)}`;
   const described = table(
     facts,
     seen.absent ? 'Members' : 'Other members',
@@ -118,17 +118,17 @@ function orNotSeen(members: readonly Member[], of: Column<Member>['of']): Column
 }
 
 /** A member that is first seen late, and without a join, may have joined at a coordinator outside the capture. */
-export function joinedText(facts: PageFacts, { isNew, generation, origin, sessionTimeoutMillis }: Member): Message {
-  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(origin.first)}`;
-  const isEarly = elapsed(facts.model.capture.start, origin.first) <= sessionTimeoutMillis;
-  return isEarly ? plain('before the capture') : message`before ${facts.when(origin.first)}`;
+export function joinedText(facts: PageFacts, { isNew, generation, request, sessionTimeoutMillis }: Member): Message {
+  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(request.first)}`;
+  const isEarly = elapsed(facts.model.capture.start, request.first) <= sessionTimeoutMillis;
+  return isEarly ? plain('before the capture') : message`before ${facts.when(request.first)}`;
 }
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
 export function memberNames(facts: PageFacts, members: readonly Member[]): (member: Member) => Message {
   const byId = indexed(members, ({ latest }) => latest.client.id);
   const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ latest }) => latest.endpoint).length]));
-  const nameOf = clientNames(members.flatMap(({ origin, latest }) => [origin.client, latest.client]));
+  const nameOf = clientNames(members.flatMap(({ request, latest }) => [request.client, latest.client]));
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
     return withSharedId(facts.model).has(member) && endpointCounts.get(client.id) !== 1
@@ -173,8 +173,8 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
   const departure = departures(facts.model).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
   // The capture shows only when a member learned of its removal.
-  if (end && facts.hasHappened(end.origin.first))
-    return message`${end.how === 'left' ? 'left at' : 'already removed at'} ${facts.when(end.origin.first)}`;
+  if (end && facts.hasHappened(end.request.first))
+    return message`${end.how === 'left' ? 'left at' : 'already removed at'} ${facts.when(end.request.first)}`;
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
   return isOutOfSight(facts, member) || elapsed(latest.last, facts.end) > sessionTimeoutMillis
     ? message`last seen at ${facts.when(latest.last)}`
@@ -183,14 +183,14 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
 
 /** Who took over an instance id, why members left, and what a Streams coordinator reported. */
 function memberSentences(facts: PageFacts, members: readonly Member[]): Message[] {
-  const takeovers = members.flatMap(({ origin, latest, instanceId }) => {
-    if (instanceId === null || origin.client === latest.client || !facts.hasHappened(latest.first)) return [];
+  const takeovers = members.flatMap(({ request, latest, instanceId }) => {
+    if (instanceId === null || request.client === latest.client || !facts.hasHappened(latest.first)) return [];
     return [
-      message`${say.clientOnHost(latest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(origin.client)}`,
+      message`${say.clientOnHost(latest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`,
     ];
   });
   const reasons = indexed(
-    members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.origin.first) ? { ...end.origin, reason: end.reason } : [])),
+    members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.request.first) ? { ...end.request, reason: end.reason } : [])),
     ({ reason }) => reason,
   );
   const statuses = members.flatMap((member) =>

@@ -153,7 +153,7 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
 }
 
 function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
-  const usages = indexed(facts.serverUsages, ({ origin }) => brokerAt(facts.model, origin.server));
+  const usages = indexed(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
     return broker.isController ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));

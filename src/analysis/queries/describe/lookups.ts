@@ -50,7 +50,7 @@ export function lookup<Item>(
 /** By topic, group or client. */
 export const flowsAbout = lookup(
   ({ flows }) => flows,
-  (flow, facts) => [flow.topic.likely, flow.origin.client, ...facts.groupsOf(flow)],
+  (flow, facts) => [flow.topic.likely, flow.request.client, ...facts.groupsOf(flow)],
 );
 
 /** By topic, group, or the client that committed them. */
@@ -74,7 +74,7 @@ export const clientOffsetsInTopics = lookup(
 /** By client or broker. */
 export const usagesAbout = lookup(
   ({ usages }) => usages,
-  ({ origin }, { model }) => [origin.client, brokerAt(model, origin.server)],
+  ({ request }, { model }) => [request.client, brokerAt(model, request.server)],
 );
 
 /** By broker, and by client or else, if they carried no request, by host. */
@@ -85,5 +85,5 @@ export const connectionsAbout = lookup(
 
 export const failuresOfClients = lookup(
   ({ failures }) => failures,
-  ({ origin }) => [origin.client],
+  ({ request }) => [request.client],
 );

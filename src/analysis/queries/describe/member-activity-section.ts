@@ -1,8 +1,8 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Group } from '../../entities/groups.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
@@ -71,7 +71,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
 const successors = derived((model) => {
   const next = new Map<Member, Member | undefined>();
   for (const all of indexed(model.groups.members(), ({ latest }) => latest.client).values()) {
-    const isSequence = all.every(({ origin }, at) => !isAfter(all[at - 1]?.latest.first ?? origin.first, origin.first));
+    const isSequence = all.every(({ request }, at) => !isAfter(all[at - 1]?.latest.first ?? request.first, request.first));
     if (isSequence) for (const [at, member] of all.entries()) next.set(member, all[at + 1]);
   }
   return next;
@@ -82,7 +82,7 @@ function lastFetchOf({ model, details }: PageFacts, member: Member): { readonly 
   const successor = successors(model).get(member);
   const next = successor && details.activities.get(successor);
   const at = next ? next.fetchBefore : details.lastFetches.get(member.latest.client);
-  return !at || (member.isNew && isAfter(member.origin.first, at)) ? null : { at, isShared: !successors(model).has(member) };
+  return !at || (member.isNew && isAfter(member.request.first, at)) ? null : { at, isShared: !successors(model).has(member) };
 }
 
 /** `36 s (13:29:05 to 13:29:41)`; null if the silence is too short to matter. */

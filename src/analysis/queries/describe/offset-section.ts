@@ -1,7 +1,7 @@
 import { grouped, indexed, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
@@ -53,7 +53,7 @@ export function offsetSection(
     ({ values }) => values,
   ).map((same) => ({ indexes: same.map(({ index }) => index), ...same[0].values }));
   const isShared = reads.some(({ shareGroup }) => shareGroup !== null) || all.some(({ position }) => position && !isCommitted(position));
-  const consumers = new Set(reads.map(({ origin }) => origin.client));
+  const consumers = new Set(reads.map(({ request }) => request.client));
   const positions = unique(all, ({ partition }) => partition).flatMap((partition) => facts.positions.get(partition) ?? []);
   const committed = all.flatMap(({ position }) => (position && isCommitted(position) ? position : []));
   const markers = sumOf(rows, (row) => row.markers * row.indexes.length);
@@ -114,7 +114,7 @@ export function offsetSection(
           message`without commits, the capture shows what was fetched, but not whether the application keeps up with it`,
         ...offsetSentences(
           facts,
-          positions.filter(({ origin }) => consumers.has(origin.client)),
+          positions.filter(({ request }) => consumers.has(request.client)),
           committed,
         ),
       ],
@@ -214,7 +214,9 @@ function valuesOf(facts: PageFacts, { group, partition, readings, position, owne
 function committedText(facts: PageFacts, position: Offset) {
   if (!isCommitted(position)) {
     const { first, latest } = position;
-    return offsetMove(facts, facts.scope.overlaps(first.origin.first) ? { value: first.startOffset } : null, { value: latest.startOffset });
+    return offsetMove(facts, facts.scope.overlaps(first.request.first) ? { value: first.startOffset } : null, {
+      value: latest.startOffset,
+    });
   }
   const { value } = position.committed;
   const last = value === null ? null : { value, bound: isInDoubt(position) ? ('lower' as const) : undefined };

@@ -46,10 +46,10 @@ export function unsubscribedSentences(facts: PageFacts, offsets: readonly Commit
  */
 export function resumeSentence(facts: PageFacts, readings: readonly Reading[], page: 'group' | 'client'): Message | undefined {
   const wasReset = ({ partition, began }: Reading) =>
-    facts.positions.get(partition)?.some(({ origin, reset }) => origin.client === began?.origin.client && reset !== null);
+    facts.positions.get(partition)?.some(({ request, reset }) => request.client === began?.request.client && reset !== null);
   const resumed = readings.flatMap((each) => (each.began?.reason === 'committed' && !wasReset(each) ? { ...each.began, ...each } : []));
   if (resumed.length === 0) return undefined;
-  const who = say.clientOrCount(resumed.map(({ origin }) => origin.client));
+  const who = say.clientOrCount(resumed.map(({ request }) => request.client));
   const partitions = unique(resumed, ({ partition }) => partition);
   const where =
     partitions.length === unique(readings, ({ partition }) => partition).length ? [] : message` of ${say.partitions(partitions)}`;
@@ -69,7 +69,7 @@ function largest<Item>(
     eventsOf(position).flatMap((event) => (event && amount(event) > 0 ? { event, position } : [])),
   );
   const [found] = all.sort((one, other) => amount(other.event) - amount(one.event));
-  return found && { ...found.event, who: say.client(found.position.origin.client), where: say.partitions([found.position.partition]) };
+  return found && { ...found.event, who: say.client(found.position.request.client), where: say.partitions([found.position.partition]) };
 }
 
 function rereadSentence(facts: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
@@ -133,7 +133,7 @@ function rewindSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): 
 
 const uncommittedInGroups = lookup(
   ({ details }) => [...details.partitions.uncommitted.values()],
-  ({ group, origin }, { model }) => [groupAt(model, group, origin.server)],
+  ({ group, request }, { model }) => [groupAt(model, group, request.server)],
 );
 
 /** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
@@ -142,8 +142,8 @@ function lossSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Me
   const byPartition = indexed(offsets, ({ partition }) => partition);
   const groups = unique(offsets, ({ group }) => group);
   const losses = uncommittedInGroups(facts, groups).flatMap((event) => {
-    const { partition, origin, at } = inPartition(model, event);
-    const known = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, origin.server));
+    const { partition, request, at } = inPartition(model, event);
+    const known = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, request.server));
     const before = known?.committed.points().findLast(({ time }) => time < secondsOf(at));
     return before && facts.scope.overlaps(at) ? { partition, at, value: before.value } : [];
   });

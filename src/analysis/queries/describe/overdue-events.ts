@@ -1,8 +1,8 @@
 import { indexed } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed, type Span, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
+import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -17,15 +17,15 @@ import type { Subjects } from './subjects.ts';
 
 const allowedMillis = ({ allowedWait }: Unanswered) => (Number.isFinite(allowedWait.allowedMillis) ? allowedWait.allowedMillis : 0);
 
-const clientAndServer = ({ origin: { client, server, first } }: { readonly origin: Origin }, { scope }: PageFacts) =>
+const clientAndServer = ({ request: { client, server, first } }: { readonly request: RequestInfo }, { scope }: PageFacts) =>
   scope.overlaps(first) ? [client, server] : [];
 
 /** The requests that had long been in flight at the end. A rebalance or an earlier long poll may justify that. */
 const longWaitsOf = lookup(({ model, end }) => {
   const isLong = (each: Unanswered) =>
-    each.origin.responseState === 'in-flight' &&
-    elapsed(each.origin.first, end) >= TIMEOUT_MILLIS &&
-    elapsed(each.origin.first, pendingUntil(model, each.origin)) >= allowedMillis(each) + TIMEOUT_MILLIS;
+    each.request.responseState === 'in-flight' &&
+    elapsed(each.request.first, end) >= TIMEOUT_MILLIS &&
+    elapsed(each.request.first, pendingUntil(model, each.request)) >= allowedMillis(each) + TIMEOUT_MILLIS;
   return model.connections.unanswered.all().filter(isLong);
 }, clientAndServer);
 
@@ -35,7 +35,7 @@ const overtakenOf = lookup(({ model }) => model.connections.overtaken.all(), cli
 export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
   const { model, end } = facts;
   const own = [...subjects.clients, ...subjects.brokers.flatMap(({ servers }) => servers)];
-  const waits = indexed(longWaitsOf(facts, own), ({ origin }) => isOverdue(model, origin));
+  const waits = indexed(longWaitsOf(facts, own), ({ request }) => isOverdue(model, request));
   const [overdue = [], justified = []] = [waits.get(true), waits.get(false)];
   const [ahead] = justified.flatMap(({ behind }) => (behind && allowedMillis(behind) > 0 ? behind : []));
   return [
@@ -45,7 +45,7 @@ export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
     ...requestEvents(model, justified, (requests, { first }) => [
       message`${requests} had been in flight for at least ${say.duration(TIMEOUT_MILLIS)} when the capture ended, the oldest for ${say.duration(elapsed(first, end))}`,
       ahead &&
-        message`an earlier ${say.api(ahead.origin.apiKey)} on the same connection allowed the broker to wait ${say.duration(allowedMillis(ahead))}`,
+        message`an earlier ${say.api(ahead.request.apiKey)} on the same connection allowed the broker to wait ${say.duration(allowedMillis(ahead))}`,
     ]),
     ...requestEvents(model, overtakenOf(facts, own), (requests) => [
       message`${requests} got a response only after a later request on the same connection`,
@@ -56,12 +56,12 @@ export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
 /** One event for all these requests; none if there are none. */
 function requestEvents(
   model: Model,
-  all: readonly { readonly origin: Origin }[],
+  all: readonly { readonly request: RequestInfo }[],
   text: (requests: Message, span: Span) => Sentences,
 ): Event[] {
   if (all.length === 0) return [];
-  const span = spanOf(all.map(({ origin }) => origin.first));
-  const brokers = say.brokers(all.map(({ origin }) => brokerAt(model, origin.server)));
-  const apis = say.listed(all.map(({ origin }) => say.api(origin.apiKey)));
+  const span = spanOf(all.map(({ request }) => request.first));
+  const brokers = say.brokers(all.map(({ request }) => brokerAt(model, request.server)));
+  const apis = say.listed(all.map(({ request }) => say.api(request.apiKey)));
   return [{ ...span, weight: all.length, text: () => text(message`${say.counted(all.length, 'request')} to ${brokers} (${apis})`, span) }];
 }

@@ -1,10 +1,10 @@
 import { indexed } from '../../../base/collections.ts';
 import { type Message, plain } from '../../../contract/message.ts';
 import { type Instant, isoTime } from '../../../contract/time.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { currentDescription, describedTopicsOf, filledIn, type MemberTopics } from '../../entities/assignments.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
@@ -145,7 +145,7 @@ export class PageFacts {
     this.damagedUsages = this.serverUsages.filter(({ damaged }) => damaged > 0);
     this.#damaged = indexed(
       this.usages.filter(({ damaged }) => damaged > 0),
-      ({ origin }) => origin.client,
+      ({ request }) => request.client,
     );
     this.sent = Array.from(details.partitions.sent.values(), (each) => inPartition(model, each));
     this.clientOffsets = indexed(
@@ -153,11 +153,11 @@ export class PageFacts {
       likely,
     );
     this.positions = indexed(
-      positionsOf(model).filter(({ origin }) => this.hasHappened(origin.first)),
+      positionsOf(model).filter(({ request }) => this.hasHappened(request.first)),
       likely,
     );
     this.listedTopics = indexed(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
-    const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.origin).first);
+    const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.request).first);
     this.#participants =
       scope.filter?.options.until === undefined
         ? null
@@ -207,39 +207,39 @@ export class PageFacts {
   }
 
   /** Whether the capture lacks batch headers of a flow, or parts of its client's other requests, which may have been for its topic. */
-  isUndercounted({ uncounted, role, origin: { client } }: Flow): boolean {
+  isUndercounted({ uncounted, role, request: { client } }: Flow): boolean {
     const apiKeys = role === 'producer' ? [PRODUCE] : [FETCH, SHARE_FETCH];
-    return uncounted > 0 || (this.#damaged.get(client) ?? []).some(({ origin }) => apiKeys.includes(origin.apiKey));
+    return uncounted > 0 || (this.#damaged.get(client) ?? []).some(({ request }) => apiKeys.includes(request.apiKey));
   }
 
   /** A member's latest subscription and assignment. */
   topicsOf(member: Member): MemberTopics | undefined {
     const own = this.#participants ? this.#participants.get(member)?.at(-1) : this.model.groups.participants.of(member);
     const described = describedTopicsOf(this.model, member);
-    return filledIn(own, described && this.hasHappened(described.origin.first) ? described : undefined);
+    return filledIn(own, described && this.hasHappened(described.request.first) ? described : undefined);
   }
 
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
   descriptionOf(group: Group): GroupDescription | undefined {
     const description = currentDescription(this.model, group);
-    return description && this.hasHappened(description.origin.first) ? description : undefined;
+    return description && this.hasHappened(description.request.first) ? description : undefined;
   }
 
   /** Whether a member had left its group, or been removed from it. */
   isGone(member: Member): boolean {
-    if (member.end !== null) return this.hasHappened(member.end.origin.first);
+    if (member.end !== null) return this.hasHappened(member.end.request.first);
     return isGone(this.model, member) && elapsed(member.latest.last, this.end) > member.sessionTimeoutMillis;
   }
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
     const all = this.visit(membersOf(this.model, group));
-    return all.filter(({ origin, end }) => this.scope.overlaps(origin.first, end?.origin.last ?? null));
+    return all.filter(({ request, end }) => this.scope.overlaps(request.first, end?.request.last ?? null));
   }
 
   /** A request that shows a member's client and coordinator in the time window. Both may change later. */
-  requestOf({ origin, latest }: Member): Origin {
-    return this.hasHappened(latest.first) ? latest : origin;
+  requestOf({ request, latest }: Member): RequestInfo {
+    return this.hasHappened(latest.first) ? latest : request;
   }
 
   /** The client that sent the first request on a connection; null if it carried none. */

@@ -7,9 +7,9 @@ import { nearest } from '../../../base/text/nearest.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { serviceKey, serviceName } from '../../../contract/service-name.ts';
-import { spanOf } from '../../../origin/instants.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
@@ -152,7 +152,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
     ],
     related: [
       ...groups.map(groupOption),
-      ...flows.filter(({ role }) => role !== 'follower').map(({ origin }) => clientOption(origin.client)),
+      ...flows.filter(({ role }) => role !== 'follower').map(({ request }) => clientOption(request.client)),
     ],
   };
 }
@@ -160,7 +160,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
 function groupPage(facts: PageFacts, group: Group): DescribePage {
   const { model } = facts;
   const members = facts.membersOf(group);
-  const clients = [...new Set(members.flatMap(({ origin, latest }) => [origin.client, latest.client]))];
+  const clients = [...new Set(members.flatMap(({ request, latest }) => [request.client, latest.client]))];
   const flows = flowsAbout(facts, [group]);
   const offsets = offsetsAbout(facts, [group]);
   const topics = unique(
@@ -212,7 +212,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
       ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, [group]),
     ],
-    related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ origin }) => origin.client)].map(clientOption)],
+    related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ request }) => request.client)].map(clientOption)],
   };
 }
 
@@ -226,8 +226,8 @@ function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
   const { model } = facts;
   const servers = [
     ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
-    ...offsetsAbout(facts, [group]).map((each) => ('server' in each ? each : each.origin).server),
-    facts.descriptionOf(group)?.origin.server ?? [],
+    ...offsetsAbout(facts, [group]).map((each) => ('server' in each ? each : each.request).server),
+    facts.descriptionOf(group)?.request.server ?? [],
   ].flat();
   return [
     ...servers.map((server) => brokerAt(model, server)),
@@ -251,7 +251,7 @@ function onlyDescribedNote(facts: PageFacts, { id }: Group): Message {
 
 const membersOfClients = lookup(
   ({ model }) => [...model.groups.members()],
-  ({ origin, latest }) => [origin.client, latest.client],
+  ({ request, latest }) => [request.client, latest.client],
 );
 
 function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
@@ -278,7 +278,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   } as const;
   const has = (wanted: Flow['role']) => flows.some(({ role }) => role === wanted);
   const where = hosts.length > 2 ? say.counted(hosts.length, 'host') : say.listed(hosts.map(say.host));
-  const server = usages[0]?.origin.server;
+  const server = usages[0]?.request.server;
   const introduction = say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages));
   const isAtCapturePoint = capturedBroker(model) !== null && hosts.every((host) => onlyBrokerOf(model, { host }) === null);
   const work = [
@@ -319,25 +319,25 @@ function clientTitle({ model }: PageFacts, clients: Subjects['clients'], where: 
 function withoutFlows(usages: PageFacts['usages']): Section {
   const title = 'Writes and reads';
   if (usages.length === 0) return { title, note: plain('unknown, since none of its requests could be read') };
-  const isUnreadable = usages.some(({ origin, damaged }) => damaged > 0 && recordApis.has(origin.apiKey));
+  const isUnreadable = usages.some(({ request, damaged }) => damaged > 0 && recordApis.has(request.apiKey));
   return isUnreadable ? { title, note: plain('unknown, since their topics could not be read') } : { title, absent: 'writes or reads' };
 }
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
-  const { first, last } = spanOf(usages.map(({ origin, last }) => ({ first: origin.first, last })));
+  const { first, last } = spanOf(usages.map(({ request, last }) => ({ first: request.first, last })));
   return message`active ${facts.when(first, last)}`;
 }
 
 const serverUsagesAt = lookup(
   ({ serverUsages }) => serverUsages,
-  ({ origin }, { model }) => [brokerAt(model, origin.server)],
+  ({ request }, { model }) => [brokerAt(model, request.server)],
 );
 
 function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
   const { model } = facts;
   const { nodeId, clusterId } = broker;
   const usages = usagesAbout(facts, [broker]);
-  const clients = unique(usages, ({ origin }) => origin.client);
+  const clients = unique(usages, ({ request }) => request.client);
   const described = nodeId?.toString() ?? broker.servers.flatMap((server) => model.configs.ofBrokerAt(server)?.name ?? [])[0];
   const [configs, loggers] = [BROKER, BROKER_LOGGER].map((type) =>
     described === undefined ? undefined : configsOf(facts, type, described, clusterId),

@@ -1,7 +1,7 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { isoTime } from '../../../contract/time.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';

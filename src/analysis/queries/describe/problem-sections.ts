@@ -3,7 +3,7 @@ import { OTHER_FAILURES, type Section } from '../../../contract/description.ts';
 import { isSecurityRisk } from '../../../contract/findings.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { routineLine } from '../../../contract/routine.ts';
-import { spanOf } from '../../../origin/instants.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { brokersOf, countResponses, type Failure, type FailurePart } from '../../entities/failures.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { Sentences } from '../../findings/rule.ts';
@@ -111,8 +111,8 @@ export function otherFailureSection(facts: PageFacts): Section {
   return events.length === 0 ? { title: OTHER_FAILURES } : eventSection(facts, OTHER_FAILURES, events);
 }
 
-const keysOfFailure = ({ topic, group, broker, origin }: FailurePart) =>
-  keysOf({ topics: [topic], groups: [group], brokers: [broker], clients: [origin.client] });
+const keysOfFailure = ({ topic, group, broker, request }: FailurePart) =>
+  keysOf({ topics: [topic], groups: [group], brokers: [broker], clients: [request.client] });
 const failuresAbout = lookup(({ failures }) => failures, keysOfFailure);
 const serverFailuresAbout = lookup(({ failuresByServer }) => failuresByServer, keysOfFailure);
 
@@ -126,9 +126,9 @@ export function errorSection(facts: PageFacts, subjects: Subjects, findings: Sec
   const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
   const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.model).has(episode);
   const isShown = (part: FailurePart) => reported.has(part.episode) || !(isRoutine(part) || isOfLeaderChange(part.episode));
-  const kinds = grouped(own.filter(isShown), ({ code, origin, details: { login, message: text } }) => [
+  const kinds = grouped(own.filter(isShown), ({ code, request, details: { login, message: text } }) => [
     code,
-    origin.apiKey,
+    request.apiKey,
     login?.user,
     login?.mechanism,
     own.length <= 6 && text,
@@ -159,9 +159,9 @@ function shrunkListings(facts: PageFacts, { clients }: Subjects): Event[] {
   return clients.flatMap((client) => {
     const { first, latest } = facts.details.requests.listings.get(client) ?? {};
     if (!first || !latest || latest.topics * 2 > first.topics) return [];
-    const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.origin.last)}`;
+    const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.request.last)}`;
     const text = () => [message`Metadata for all topics listed ${say.counted(latest.topics, 'topic')} to ${say.client(client)}; ${before}`];
-    return first === latest ? [] : { first: latest.origin.last, last: latest.origin.last, weight: 1, text };
+    return first === latest ? [] : { first: latest.request.last, last: latest.request.last, weight: 1, text };
   });
 }
 
@@ -173,31 +173,31 @@ function routineCounts(failures: readonly Failure[]): Message[] {
 /** ` to client "a" (User:ann)`; nothing on the page of that client. */
 function recipients(subjects: Subjects, failures: NonEmpty<Failure>): Message {
   if (soleClient(subjects) !== undefined) return [];
-  const clients = unique(failures, ({ origin }) => origin.client);
-  return message` to ${clients.length === 1 ? say.actor(failures[0].origin) : say.clients(clients)}`;
+  const clients = unique(failures, ({ request }) => request.client);
+  return message` to ${clients.length === 1 ? say.actor(failures[0].request) : say.clients(clients)}`;
 }
 
 function throttleSentence(subjects: Subjects, failures: NonEmpty<Failure>): Message {
-  const responses = message`${say.number(countResponses(failures))} ${say.api(failures[0].origin.apiKey)} ${say.plural(countResponses(failures), 'response')}`;
+  const responses = message`${say.number(countResponses(failures))} ${say.api(failures[0].request.apiKey)} ${say.plural(countResponses(failures), 'response')}`;
   const longest = say.duration(maxOf(failures, ({ longestThrottleMillis }) => longestThrottleMillis));
   return message`${responses}${recipients(subjects, failures)} had a throttle time, of up to ${longest}`;
 }
 
 /** `MESSAGE_TOO_LARGE for Produce v13 of topic "a": 30 responses from broker 1 to client "b"`, without the page's own subject. */
 function errorHeadline(model: Model, subjects: Subjects, failures: NonEmpty<Failure>): Message {
-  const [{ code, origin, details }] = failures;
+  const [{ code, request, details }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
   const others = failures.flatMap(({ topic, resource }) => (!topic && resource ? [say.resource(resource.typeName, resource.name)] : []));
   const resources = topics.length > 0 && subjects.topics.length !== 1 ? [say.topics(topics), ...others] : others;
-  const request = say.joined(
+  const requestText = say.joined(
     ' ',
-    say.api(origin.apiKey),
+    say.api(request.apiKey),
     details.apiVersion !== null && message`v${details.apiVersion}`,
     resources.length > 0 && message`of ${say.listed(resources)}`,
   );
   const responses = say.counted(countResponses(failures), 'response');
   const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(model, failures))}`;
-  return message`${say.error(code)} for ${request}: ${responses}${senders}${recipients(subjects, failures)}`;
+  return message`${say.error(code)} for ${requestText}: ${responses}${senders}${recipients(subjects, failures)}`;
 }
 
 /** Says nothing if each response refused one record. */
@@ -213,7 +213,7 @@ function errorSentences({ model, details: log, end }: PageFacts, subjects: Subje
   const [first] = failures;
   const { details } = first;
   const [acl, refusal] = [missingAcl(model, first), refusalOf(model, first)];
-  const [request, ...requests] = unique(failures, (failure) => log.requests.failed.get(failure.origin.first)).filter(
+  const [sentRequest, ...otherRequests] = unique(failures, (failure) => log.requests.failed.get(failure.request.first)).filter(
     (each) => each !== undefined,
   );
   const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
@@ -228,13 +228,13 @@ function errorSentences({ model, details: log, end }: PageFacts, subjects: Subje
     ...loginSentences(model, first),
     fields.length > 0 && message`the request had ${say.listed(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
-    acl && furtherAclSentence(first.origin.apiKey, acl),
+    acl && furtherAclSentence(first.request.apiKey, acl),
     ...(explanation?.sentences ?? []),
     hint?.sentence,
     probableCause && message`probably ${probableCause}`,
     batchSizes,
     ...errorConfigSentences(model, failures),
-    ...(request && batchSizes === null ? contextOf(model, [request, ...requests], 'errors') : []),
+    ...(sentRequest && batchSizes === null ? contextOf(model, [sentRequest, ...otherRequests], 'errors') : []),
     outcomeSentence(model, failures, end),
   ];
 }
@@ -247,6 +247,6 @@ function loginSentences({ logins }: Model, { details: { login, hasOtherNonce } }
     message`the login was by ${typed('text', login.mechanism, login.mechanism)}${login.user === null ? '' : message` as user ${typed('user', login.user)}`}`,
     hasOtherNonce && plain('the SCRAM nonce that the client sent back differs from the one that it got'),
     accepted &&
-      message`${say.client(accepted.origin.client)}${software} logged in as that user by ${typed('text', accepted.mechanism ?? '?', accepted.mechanism ?? '?')}`,
+      message`${say.client(accepted.request.client)}${software} logged in as that user by ${typed('text', accepted.mechanism ?? '?', accepted.mechanism ?? '?')}`,
   ];
 }

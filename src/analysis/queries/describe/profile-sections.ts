@@ -5,9 +5,9 @@ import { defaultOf, keyInLibrary, libraryOf } from '../../../contract/client-lib
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageOf, plain } from '../../../contract/message.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
-import type { Client } from '../../../origin/origin.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import type { Client } from '../../../request/request-info.ts';
 import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import type { Service } from '../../findings/services.ts';

@@ -1,7 +1,7 @@
 import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { compareTimes, isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import { compareTimes, isAfter } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
@@ -19,23 +19,23 @@ const KIND_WORDS = { committed: 'committed', 'log start': 'earliest', 'log end':
 export interface Reading {
   readonly partition: Partition;
   /** The first offset that it fetched or acquired, and what explains that offset. */
-  readonly began: { readonly offset: number; readonly origin: Origin; readonly reason: OffsetKind | 'already reading' | null } | null;
+  readonly began: { readonly offset: number; readonly request: RequestInfo; readonly reason: OffsetKind | 'already reading' | null } | null;
   readonly lastRecord: number | null;
   readonly discarded: number;
 }
 
 /** Returns a lookup of what each flow read of each partition. */
 export const readingsOf = oncePerCapture((facts): ((flow: Flow) => Reading[]) => {
-  const keyOf = ({ origin, topic }: Pick<Flow, 'origin' | 'topic'>) => `${origin.client.serial} ${topic.likely.serial}`;
+  const keyOf = ({ request, topic }: Pick<Flow, 'request' | 'topic'>) => `${request.client.serial} ${topic.likely.serial}`;
   const fetched = indexed([...facts.clientOffsets.values()].flat(), keyOf);
   const acquired = indexed(facts.shareDeliveries, keyOf);
   return (flow) => [
     ...Array.from(indexed(fetched.get(keyOf(flow)) ?? [], ({ partition }) => partition.likely))
       .map(([partition, all]) => fetchReading(facts, partition, all))
       .filter(({ began, lastRecord }) => began !== null || lastRecord !== null),
-    ...(acquired.get(keyOf(flow)) ?? []).map(({ partition, origin, firstOffset: offset, lastOffset }) => ({
+    ...(acquired.get(keyOf(flow)) ?? []).map(({ partition, request, firstOffset: offset, lastOffset }) => ({
       partition: partition.likely,
-      began: offset === null ? null : { offset, origin, reason: null },
+      began: offset === null ? null : { offset, request, reason: null },
       lastRecord: lastOffset,
       discarded: 0,
     })),
@@ -46,8 +46,8 @@ export const readingsOf = oncePerCapture((facts): ((flow: Flow) => Reading[]) =>
 function fetchReading({ model }: PageFacts, partition: Partition, all: readonly SeenOffsets[]): Reading {
   const began = earliest(all);
   const isTold = (kind: OffsetKind) =>
-    all.some(({ told }) => began && told[kind]?.offset === began.offset && !isAfter(told[kind].origin.last, began.origin.first));
-  const wasReading = all.some((each) => each.hasFetchedBefore) || (began && connectionOf(model, began.origin)?.attempts === 0);
+    all.some(({ told }) => began && told[kind]?.offset === began.offset && !isAfter(told[kind].request.last, began.request.first));
+  const wasReading = all.some((each) => each.hasFetchedBefore) || (began && connectionOf(model, began.request)?.attempts === 0);
   return {
     partition,
     began: began && { ...began, reason: OFFSET_KINDS.find(isTold) ?? (wasReading ? 'already reading' : null) },
@@ -56,9 +56,9 @@ function fetchReading({ model }: PageFacts, partition: Partition, all: readonly 
   };
 }
 
-export function earliest<Began extends { readonly origin: Origin }>(all: readonly { readonly began: Began | null }[]): Began | null {
+export function earliest<Began extends { readonly request: RequestInfo }>(all: readonly { readonly began: Began | null }[]): Began | null {
   return (
-    all.flatMap(({ began }) => (began ? [began] : [])).sort((one, other) => compareTimes(one.origin.first, other.origin.first))[0] ?? null
+    all.flatMap(({ began }) => (began ? [began] : [])).sort((one, other) => compareTimes(one.request.first, other.request.first))[0] ?? null
   );
 }
 

@@ -60,7 +60,7 @@ function silenceSentence(requests: NonEmpty<SentRequest>): Message | false {
 }
 
 function versionSentence({ servers }: Model, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | false {
-  const { offer } = servers.of(usage.origin.server);
+  const { offer } = servers.of(usage.request.server);
   const offered = offer?.versions.get(apiKey);
   if (offer === null || (offered && apiVersion >= offered.min && apiVersion <= offered.max)) return false;
   return offered ? message`the server offers only v${offered.min} to v${offered.max}` : message`the server does not offer that API`;

@@ -1,14 +1,14 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import type { Client, Origin } from '../../../origin/origin.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Connection } from '../../entities/connections.ts';
 import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { byService, serviceCell } from '../../findings/services.ts';
-import { overdueOrigins } from '../../inference/brokers/waits.ts';
+import { requestsOverdue } from '../../inference/brokers/waits.ts';
 import { type ApiCounts, apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
@@ -51,7 +51,7 @@ export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[
 
 export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], isOfClient: boolean): Section {
   if (usages.length === 0) return { title: 'Requests', absent: 'requests' };
-  const byApi = Array.from(indexed(usages, ({ origin }) => origin.apiKey).values(), (same) => apiTotals(facts, same));
+  const byApi = Array.from(indexed(usages, ({ request }) => request.apiKey).values(), (same) => apiTotals(facts, same));
   return table(
     facts,
     'Requests',
@@ -81,25 +81,25 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
 
 function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
   return {
-    apiKey: usages[0].origin.apiKey,
+    apiKey: usages[0].request.apiKey,
     requests: sumOf(usages, ({ requests }) => requests),
     requestBytes: sumOf(usages, ({ requestBytes }) => requestBytes),
     responseBytes: sumOf(usages, ({ responseBytes }) => responseBytes),
   };
 }
 
-const overdueByClient = derived((model) => indexed(overdueOrigins(model), ({ client }) => client));
+const overdueByClient = derived((model) => indexed(requestsOverdue(model), ({ client }) => client));
 
 /** The overdue requests with the client, server and API of this one. */
-function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: Origin): number {
+function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: RequestInfo): number {
   const own = overdueByClient(model).get(client) ?? [];
   return own.filter((each) => each.server === server && each.apiKey === apiKey && scope.overlaps(each.first)).length;
 }
 
 /** `usages` are of one API. The numbers are those of its row in `summary`. */
 function apiTotals(facts: PageFacts, usages: NonEmpty<ApiUsage>) {
-  const { apiKey } = usages[0].origin;
-  const missing = usages.map((usage) => missingResponses(usage, usage.inFlight === 0 ? 0 : overdueCount(facts, usage.origin)));
+  const { apiKey } = usages[0].request;
+  const missing = usages.map((usage) => missingResponses(usage, usage.inFlight === 0 ? 0 : overdueCount(facts, usage.request)));
   const latency = SparseTimeHistogram.percentilesOf(usages.map((each) => each.latency));
   const isPeriodic = !setupApis.has(apiKey) && maxOf(usages, ({ requests }) => requests) >= MIN_REQUESTS_FOR_INTERVAL;
   return {
@@ -122,10 +122,10 @@ export function clientSection(
   connections: readonly Connection[] | null,
 ): Section {
   if (clients.length === 0) return { title: 'Clients', absent: 'clients' };
-  const byClient = indexed(usages, ({ origin }) => origin.client);
+  const byClient = indexed(usages, ({ request }) => request.client);
   const usagesOf = (client: Client) => byClient.get(client) ?? [];
   const byOwner = indexed(connections ?? [], (each) => facts.clientOf(each));
-  const flows = indexed(connections ? [] : facts.flows, ({ origin }) => origin.client);
+  const flows = indexed(connections ? [] : facts.flows, ({ request }) => request.client);
   const rows = clientsOrServices(facts, clients, usagesOf).map((row) => {
     const own = row.clients.flatMap(usagesOf);
     const opened = row.clients.flatMap((client) => byOwner.get(client) ?? []);
@@ -179,7 +179,7 @@ function clientsOrServices({ model, style }: PageFacts, clients: readonly Client
 }
 
 function outweighingApi(usages: readonly ApiUsage[]): number | undefined {
-  return apiOutweighingRecords(Array.from(indexed(usages, ({ origin }) => origin.apiKey).values(), apiCounts))?.apiKey;
+  return apiOutweighingRecords(Array.from(indexed(usages, ({ request }) => request.apiKey).values(), apiCounts))?.apiKey;
 }
 
 /** Admin tools send this before their actual request. */
@@ -199,7 +199,7 @@ function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): List 
   if (main !== undefined) return say.api(main);
   if (largest !== undefined)
     return message`${verbs[largest.role]} ${largest.topic.isUnnamed ? 'an unnamed topic' : topicName(largest.topic)}`;
-  const byApi = indexed(usages, ({ origin }) => origin.apiKey);
+  const byApi = indexed(usages, ({ request }) => request.apiKey);
   const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
   const all = [...byApi.keys()];
   const work = all.filter((apiKey) => !preparingApis.has(apiKey));
@@ -212,7 +212,7 @@ function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): List 
 /** The client that sent the most requests; none if there are none. */
 export function busiestClient(usages: readonly ApiUsage[]): Client[] {
   const counts = Array.from(
-    indexed(usages, ({ origin }) => origin.client),
+    indexed(usages, ({ request }) => request.client),
     ([client, own]) => ({ client, count: sumOf(own, ({ requests }) => requests) }),
   );
   return counts
@@ -223,7 +223,7 @@ export function busiestClient(usages: readonly ApiUsage[]): Client[] {
 
 /** How a client's requests are spread over the brokers; left out for one broker without a rack. */
 export function destinationSection(facts: PageFacts, usages: readonly ApiUsage[]): Section {
-  const byBroker = indexed(usages, ({ origin }) => brokerAt(facts.model, origin.server));
+  const byBroker = indexed(usages, ({ request }) => brokerAt(facts.model, request.server));
   const rows = Array.from(byBroker, ([broker, own]) => ({ broker, own, rack: facts.brokers.rackOf(broker) }));
   const isShown = rows.length > 1 || (facts.brokers.members.length > 1 && rows.some(({ rack }) => rack !== null));
   return table(

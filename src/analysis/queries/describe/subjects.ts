@@ -1,8 +1,8 @@
 import { unique } from '../../../base/collections.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
 import { serviceKey } from '../../../contract/service-name.ts';
-import type { Client } from '../../../origin/origin.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { descriptions } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import { isForKafka } from '../../entities/connections.ts';
@@ -57,7 +57,7 @@ export function chosenSubjects(facts: PageFacts, choice: SubjectChoice): Subject
       ? [...new Set(all(facts))].filter((each) => isAll || namesOf(each).some((name) => name !== null && choice.hasResource(type, name)))
       : [];
   const profiled = Array.from(facts.model.profiles.all(), ({ client }) => client);
-  const clients = [...new Set([...facts.usages.map(({ origin }) => origin.client), ...(facts.scope.filter ? [] : profiled)])].filter(
+  const clients = [...new Set([...facts.usages.map(({ request }) => request.client), ...(facts.scope.filter ? [] : profiled)])].filter(
     (client) => isAll || choice.hasClient(client),
   );
   const isByHost = choice.isClient && choice.filter?.options.clientId === undefined;
@@ -86,7 +86,7 @@ function allGroups({ model, details, flows, offsets, failures }: PageFacts): Gro
     ...[...descriptions(model)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
     ...[...flows, ...offsets, ...failures].flatMap(({ group }) => group ?? []),
     ...Array.from(model.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(model, resource.name, server)),
-    ...Array.from(details.partitions.uncommitted.values(), ({ group, origin }) => groupAt(model, group, origin.server)),
+    ...Array.from(details.partitions.uncommitted.values(), ({ group, request }) => groupAt(model, group, request.server)),
     ...operationsOf(model).flatMap((operation) => ('group' in operation ? operation.group : [])),
   ];
 }
@@ -101,7 +101,7 @@ function allBrokers({ model, brokers, serverUsages, connections }: PageFacts): B
   const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(model, server));
   const described = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const all = [
-    ...[...unique(serverUsages, ({ origin }) => origin.server), ...tried].map((server) => brokerAt(model, server)),
+    ...[...unique(serverUsages, ({ request }) => request.server), ...tried].map((server) => brokerAt(model, server)),
     ...brokers.members,
     ...described.map(({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
   ];

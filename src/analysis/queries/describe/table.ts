@@ -3,7 +3,7 @@ import { visibleText } from '../../../base/text/config-values.ts';
 import { bytesText, millisText } from '../../../base/text/quantities.ts';
 import type { Section, SectionRow } from '../../../contract/description.ts';
 import { type Message, message, messageText, plain, typed, type ValueKind } from '../../../contract/message.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client } from '../../../request/request-info.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';

@@ -6,11 +6,11 @@ import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Band, Lane, LinkedText, Mark, OverviewFinding } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { compareTimes, isAfter } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { compareTimes, isAfter } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
@@ -33,7 +33,7 @@ const LANE_BANDS = 400;
 
 interface Event {
   readonly at: PacketPosition;
-  readonly by: Origin | null;
+  readonly by: RequestInfo | null;
   readonly isHarmful: boolean;
   message(): Message;
   label?(): Message;
@@ -52,7 +52,7 @@ function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
  */
 export function marksOf(context: OverviewContext, findings: readonly OverviewFinding[]): Mark[] {
   const { scope, model } = context;
-  const operations = adminOperations(context.model).filter(({ origin }) => scope.hasRequest(origin));
+  const operations = adminOperations(context.model).filter(({ request }) => scope.hasRequest(request));
   const own = chosenChanges(scope).filter(isShownSeparately);
   const effective = own.filter(({ effect }) => effect !== 'none');
   const harmful = new Set(effective.filter((change) => change.effect === 'not-applied' || isHarmful(change, model)));
@@ -77,14 +77,14 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
   const events: Event[] = [
     ...grouped(effective, identity).map((alike) => eventOf(alike, changeMessage)),
     ...repeatsAmong(own, model).map((repeats) => eventOf(repeats, repeatsAction)),
-    ...grouped(operations, ({ origin, kind }) => [origin.first.capture, origin.first.number, kind]).map((alike) => ({
-      at: alike[0].origin.first,
-      by: alike[0].origin,
-      isHarmful: problems.has(alike[0].origin.first.number),
+    ...grouped(operations, ({ request, kind }) => [request.first.capture, request.first.number, kind]).map((alike) => ({
+      at: alike[0].request.first,
+      by: alike[0].request,
+      isHarmful: problems.has(alike[0].request.first.number),
       message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
     })),
-    ...alikeIncreases(unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.origin.first))).map((alike) => ({
-      at: alike[0].to.origin.last,
+    ...alikeIncreases(unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.request.first))).map((alike) => ({
+      at: alike[0].to.request.last,
       by: null,
       isHarmful: false,
       message: () => increaseMessage(alike),
@@ -111,7 +111,7 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
 }
 
 /** Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's. */
-function senderName(context: OverviewContext, by: Origin): LinkedText {
+function senderName(context: OverviewContext, by: RequestInfo): LinkedText {
   const { id, host, nodeId } = by.client;
   const linkTo = ({ name, subject }: Label) => [[name, subject] as const];
   if (nodeId !== null) return linkTo(context.broker(by.server, nodeId));

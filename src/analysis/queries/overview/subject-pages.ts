@@ -5,7 +5,7 @@ import type { Message } from '../../../contract/message.ts';
 import type { Overview, PageContent, SubjectKey, SubjectPage } from '../../../contract/overview.ts';
 import { byServiceKey, serviceId } from '../../../contract/service-name.ts';
 import { MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../../limits.ts';
-import type { Client } from '../../../origin/origin.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { tcpConnections } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
@@ -114,7 +114,7 @@ function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySe
     for (const subject of subjects) weights.set(subject, (weights.get(subject) ?? 0) + weight);
   };
   for (const flow of flows) weigh([flow.topic, ...facts.groupsOf(flow)], flow.bytes);
-  for (const { origin, requests } of usages) weigh([origin.client, brokerAt(model, origin.server)], requests);
+  for (const { request, requests } of usages) weigh([request.client, brokerAt(model, request.server)], requests);
   const weightOf = (subjects: readonly unknown[]) => sumOf(subjects, (subject) => weights.get(subject) ?? 0);
   const services = serviceNames(model, labels, clients);
   return [

@@ -65,7 +65,7 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
     const others = items.filter((item): item is Flow => item.group === null);
     return context.ranked<Label & { weight: number; own: readonly Item[] }>([
       ...Array.from(inGroups, ([group, own]) => candidate(context.groupLabel(group), own)),
-      ...byServiceInTopic(context.model, others, ({ origin }) => origin.client).map((each, _, all) =>
+      ...byServiceInTopic(context.model, others, ({ request }) => request.client).map((each, _, all) =>
         candidate(serviceLabel(context, each, all), each.items),
       ),
     ]);

@@ -54,7 +54,7 @@ export interface ClientFacts {
 
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
 const departuresByClient = derived((model) => indexed(departuresWithoutLeaving(model), ({ member }) => member.latest.client));
-const failuresByClient = derived((model) => indexed(failuresOf(model), ({ origin }) => origin.client));
+const failuresByClient = derived((model) => indexed(failuresOf(model), ({ request }) => request.client));
 const deliveriesByClient = derived((model) => indexed(shareDeliveriesIn(model), ({ client }) => client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
@@ -82,7 +82,7 @@ export function factsOf(model: Model, profile: Profile): ClientFacts {
     members,
     departures: departuresByClient(model).get(client) ?? [],
     failures: (failuresByClient(model).get(client) ?? []).filter(
-      ({ code, origin }) => code !== THROTTLED && !isRoutineError(origin.apiKey, code),
+      ({ code, request }) => code !== THROTTLED && !isRoutineError(request.apiKey, code),
     ),
     stages: stagesOf(profile, members, writes, reads),
   };
@@ -119,7 +119,7 @@ function wouldShowCommit(model: Model, profile: Profile, members: readonly Membe
   const own = members.filter(({ groupId }) => groupId === group);
   if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
   if (committingHosts(model).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
-  return own.every(({ origin, latest }) => [origin, latest].every((place) => wouldShow(model, place, origin.first, latest.last)));
+  return own.every(({ request, latest }) => [request, latest].every((place) => wouldShow(model, place, request.first, latest.last)));
 }
 
 /**

@@ -6,7 +6,7 @@ import { type Message, messageText, plain, typed, withMessages } from '../../../
 import { type ProfileRow, type TopicWrites, traits } from '../../../contract/profile-row.ts';
 import { isJavaClient, profileSettings } from '../../../contract/profile-settings.ts';
 import { isoTime } from '../../../contract/time.ts';
-import { isAfter, type PacketNames } from '../../../origin/instants.ts';
+import { isAfter, type PacketNames } from '../../../request/instants.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
 import * as say from '../../findings/say.ts';

@@ -1,6 +1,5 @@
 import { grouped } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
 import {
   FETCH,
   FIND_COORDINATOR,
@@ -10,6 +9,7 @@ import {
   SASL_HANDSHAKE,
   SHARE_FETCH,
 } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import { connectionsOf } from '../../entities/connections.ts';
 import { countResponses } from '../../entities/failures.ts';
 import * as say from '../../findings/say.ts';
@@ -42,7 +42,7 @@ const LAST_STEPS = [
 /** Clients with an unanswered request other than a setup request. A request that is too large or malformed appears in no profile. */
 const withUnansweredWork = derived(
   ({ connections }) =>
-    new Set(connections.unanswered.all().flatMap(({ origin }) => (preparingApis.has(origin.apiKey) ? [] : origin.client))),
+    new Set(connections.unanswered.all().flatMap(({ request }) => (preparingApis.has(request.apiKey) ? [] : request.client))),
 );
 
 export function progressLines(model: Model, facts: ClientFacts): Line[] {
@@ -53,14 +53,14 @@ export function progressLines(model: Model, facts: ClientFacts): Line[] {
 
 function errorLine(model: Model, { failures }: ClientFacts): Line | null {
   if (failures.length === 0) return null;
-  const byError = grouped(failures, ({ code, origin }) => [code, origin.apiKey]).map((same) => ({
+  const byError = grouped(failures, ({ code, request }) => [code, request.apiKey]).map((same) => ({
     ...same[0],
     count: countResponses(same),
     isUnusual: same.some((failure) => reportedFailures(model).has(failure)),
   }));
   const texts = byError
     .sort((one, other) => Number(other.isUnusual) - Number(one.isUnusual) || other.count - one.count)
-    .map(({ code, origin, count }) => message`${say.error(code)} for ${say.api(origin.apiKey)}${repeats(count)}`);
+    .map(({ code, request, count }) => message`${say.error(code)} for ${say.api(request.apiKey)}${repeats(count)}`);
   return { ...line(message`Got ${say.listed(texts)}`, byError.some(({ isUnusual }) => isUnusual) && 'errors'), brief: [] };
 }
 

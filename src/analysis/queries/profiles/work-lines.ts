@@ -1,8 +1,8 @@
 import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';

@@ -1,7 +1,7 @@
 import { interned } from '../../../base/collections.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-behaviour.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -24,7 +24,7 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
   const heldUntil = new WeakMap<ConnectionState, PacketPosition>();
   const uses = new WeakMap<ConnectionState, Use>();
 
-  function behaviourOf({ client, first }: Origin): ClientBehaviour | undefined {
+  function behaviourOf({ client, first }: RequestInfo): ClientBehaviour | undefined {
     if (!choice.hasClient(client) || !scope.overlaps(first)) return undefined;
     return interned(behaviours, client, () => new ClientBehaviour());
   }
@@ -42,40 +42,40 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
   return {
     readsMalformed: true,
 
-    anyApi({ origin }) {
-      if (origin.responseState === 'answered') behaviourOf(origin)?.answered(origin);
+    anyApi({ request }) {
+      if (request.responseState === 'answered') behaviourOf(request)?.answered(request);
     },
 
     Produce(exchange) {
-      const behaviour = behaviourOf(exchange.origin);
+      const behaviour = behaviourOf(exchange.request);
       if (behaviour === undefined) return;
       used(behaviour, exchange.connectionState, true, 0);
-      const sinceFetch = elapsed(heldUntil.get(exchange.connectionState) ?? null, exchange.origin.first);
+      const sinceFetch = elapsed(heldUntil.get(exchange.connectionState) ?? null, exchange.request.first);
       if (sinceFetch < 0) behaviour.producesDuringFetch++;
       else if (sinceFetch <= RIGHT_AFTER_MILLIS) behaviour.producesAfterFetch++;
     },
 
     partitions: {
-      produced({ origin, batches: { baseTimestamp } }) {
-        if (baseTimestamp > 0) behaviourOf(origin)?.sentBatch(origin, baseTimestamp);
+      produced({ request, batches: { baseTimestamp } }) {
+        if (baseTimestamp > 0) behaviourOf(request)?.sentBatch(request, baseTimestamp);
       },
     },
 
-    Fetch({ origin, connectionState, requestOutline }) {
-      const behaviour = behaviourOf(origin);
-      const waitMillis = Math.min(requestOutline?.maxWaitMs ?? 0, elapsed(origin.first, origin.last));
+    Fetch({ request, connectionState, requestOutline }) {
+      const behaviour = behaviourOf(request);
+      const waitMillis = Math.min(requestOutline?.maxWaitMs ?? 0, elapsed(request.first, request.last));
       if (behaviour === undefined || !(waitMillis > RIGHT_AFTER_MILLIS)) return;
       used(behaviour, connectionState, false, waitMillis);
-      heldUntil.set(connectionState, origin.last);
+      heldUntil.set(connectionState, request.last);
     },
 
     Metadata(exchange) {
-      const behaviour = behaviourOf(exchange.origin);
+      const behaviour = behaviourOf(exchange.request);
       if (behaviour && asksForAllTopics(exchange)) behaviour.forAllTopics++;
     },
 
-    DescribeConfigs({ origin, requestBody }) {
-      const behaviour = behaviourOf(origin);
+    DescribeConfigs({ request, requestBody }) {
+      const behaviour = behaviourOf(request);
       if (behaviour && requestBody?.resources.some(({ configurationKeys }) => !configurationKeys?.length)) behaviour.forAllKeys++;
     },
   };

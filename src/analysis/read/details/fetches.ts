@@ -10,22 +10,22 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
   return {
     partitions: {
       requested(event) {
-        const { origin, topic, isId, offset } = event;
-        if (!choice.mayNeed(origin.client, topic, isId) || !scope.overlaps(origin.first, null)) return;
+        const { request, topic, isId, offset } = event;
+        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.first, null)) return;
         const offsets = details.offsetsOf(event);
-        if (!scope.overlaps(origin.first)) offsets.hasFetchedBefore = true;
-        else if (offset >= 0) offsets.fetchedAt(offset, origin);
+        if (!scope.overlaps(request.first)) offsets.hasFetchedBefore = true;
+        else if (offset >= 0) offsets.fetchedAt(offset, request);
       },
 
       fetched(event, { decoded: { response, exchange }, requestOutline }) {
-        const { origin, topic, isId, errorCode, batches } = event;
+        const { request, topic, isId, errorCode, batches } = event;
         if (errorCode !== 0 || response === null || (requestOutline?.replicaId ?? -1) >= 0) return;
-        if (!choice.mayNeed(origin.client, topic, isId) || !scope.overlaps(origin.first)) return;
+        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.first)) return;
         const offsets = details.offsetsOf(event);
         // A request in a fetch session repeats an offset only if that has changed (KIP-227), which may have been before the capture.
         const requested = event.position?.offset ?? -1;
         const offset = requested >= 0 ? requested : batches.firstOffset;
-        if (offset >= 0) offsets.fetchedAt(offset, origin);
+        if (offset >= 0) offsets.fetchedAt(offset, request);
         if (batches.records > 0)
           readBatches(offsets, offset, headersAt(response, event.recordsEntry, Boolean(exchange.response?.omittedBytes)));
       },

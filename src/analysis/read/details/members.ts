@@ -1,6 +1,6 @@
 import { interned } from '../../../base/collections.ts';
-import { isAfter } from '../../../origin/instants.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
+import { isAfter } from '../../../request/instants.ts';
 import type { Details } from '../../model/details/details.ts';
 import { MemberActivity } from '../../model/details/member-activity.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -13,30 +13,34 @@ type CommitApi = 'OffsetCommit' | 'TxnOffsetCommit';
 
 /** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the handler of members. */
 export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Handler {
-  function activityOf({ origin, requestBody, responseBody }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
-    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || !scope.overlaps(origin.first, null)) return undefined;
+  function activityOf({
+    request,
+    requestBody,
+    responseBody,
+  }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
+    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || !scope.overlaps(request.first, null)) return undefined;
     const memberId = requestBody.memberId || (responseBody !== null && 'memberId' in responseBody && responseBody.memberId);
     const { groups } = scope.model;
-    let member = memberId ? groups.member(requestBody.groupId, memberId, origin.server) : undefined;
+    let member = memberId ? groups.member(requestBody.groupId, memberId, request.server) : undefined;
     // librdkafka may send a last Heartbeat without its member id.
-    if (!memberId && 'generationId' in requestBody) member = groups.memberOn(origin, requestBody.groupId, requestBody.generationId);
-    return member && interned(activities, member, () => new MemberActivity(lastFetches.get(origin.client) ?? null));
+    if (!memberId && 'generationId' in requestBody) member = groups.memberOn(request, requestBody.groupId, requestBody.generationId);
+    return member && interned(activities, member, () => new MemberActivity(lastFetches.get(request.client) ?? null));
   }
 
   function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
-    activityOf(exchange)?.sentHeartbeat(exchange.origin, scope.overlaps(exchange.origin.first));
+    activityOf(exchange)?.sentHeartbeat(exchange.request, scope.overlaps(exchange.request.first));
   }
 
   function readJoin(exchange: ReadExchange<JoinApi>): void {
-    activityOf(exchange)?.joined(exchange.origin);
+    activityOf(exchange)?.joined(exchange.request);
   }
 
   function readCommit(exchange: ReadExchange<CommitApi>): void {
     const isRefused = () => exchange.responseBody?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0));
-    activityOf(exchange)?.committed(exchange.origin, isRefused() === true);
+    activityOf(exchange)?.committed(exchange.request, isRefused() === true);
   }
 
-  function readFetch({ origin: { client, first } }: ReadExchange): void {
+  function readFetch({ request: { client, first } }: ReadExchange): void {
     if (scope.overlaps(first, null) && !isAfter(lastFetches.get(client) ?? first, first)) lastFetches.set(client, first);
   }
 

@@ -1,5 +1,5 @@
 import { sumOf } from '../../../base/collections.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { emptyCounts } from '../../model/counts.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -15,25 +15,25 @@ const known = (bytes = -1) => (bytes < 0 || bytes >= 2 ** 63 ? null : bytes);
 
 /** Reads which brokers a cluster lists, and their disks. */
 export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Handler {
-  const timeOf = ({ first, last }: Origin) => (scope.overlaps(first, null) ? last : null);
+  const timeOf = ({ first, last }: RequestInfo) => (scope.overlaps(first, null) ? last : null);
   return {
     readsMalformed: true,
 
-    Metadata({ origin, responseBody }) {
-      for (const broker of responseBody?.brokers ?? []) nodes.listed(broker, origin.server, timeOf(origin));
+    Metadata({ request, responseBody }) {
+      for (const broker of responseBody?.brokers ?? []) nodes.listed(broker, request.server, timeOf(request));
     },
 
-    DescribeCluster({ origin, responseBody }) {
+    DescribeCluster({ request, responseBody }) {
       if (responseBody === null || responseBody.endpointType === CONTROLLERS) return;
       for (const { brokerId: nodeId, host, port, rack, isFenced } of responseBody.brokers)
-        nodes.listed({ nodeId, host, port, rack }, origin.server, isFenced ? null : timeOf(origin));
+        nodes.listed({ nodeId, host, port, rack }, request.server, isFenced ? null : timeOf(request));
     },
 
-    DescribeLogDirs({ origin, requestBody, responseBody }) {
-      if (responseBody === null || timeOf(origin) === null) return;
+    DescribeLogDirs({ request, requestBody, responseBody }) {
+      if (responseBody === null || timeOf(request) === null) return;
       for (const { logDir: path, errorCode, totalBytes, usableBytes, topics } of responseBody.results)
-        nodes.disks.set(`${origin.server} ${path}`, {
-          origin,
+        nodes.disks.set(`${request.server} ${path}`, {
+          request,
           path,
           errorCode,
           totalBytes: known(totalBytes),
@@ -52,7 +52,7 @@ export function serverErrors(details: Details, _choice: SubjectChoice, scope: Sc
   details.errorsByServer = counts.errors;
   return {
     anyApi(exchange, model) {
-      if (scope.overlaps(exchange.origin.first)) errors.anyApi?.(exchange, model, counts);
+      if (scope.overlaps(exchange.request.first)) errors.anyApi?.(exchange, model, counts);
     },
   };
 }

@@ -17,49 +17,49 @@ const listedKinds = new Map<number, OffsetKind>([
 /** Reads what the subject's producers sent, which offsets its clients were told, and the sizes of its partitions. */
 export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
   function told(event: PartitionEvent, kind: OffsetKind, offset: number): void {
-    const { origin } = event;
-    if (scope.overlaps(origin.first)) details.offsetsOf(event).told[kind] ??= { offset, origin };
+    const { request } = event;
+    if (scope.overlaps(request.first)) details.offsetsOf(event).told[kind] ??= { offset, request };
   }
 
   return {
     partitions: {
       produced(event) {
-        const { origin, topic, isId } = event;
-        if (choice.mayNeed(origin.client, topic, isId) && scope.overlaps(origin.first)) details.produced(event);
+        const { request, topic, isId } = event;
+        if (choice.mayNeed(request.client, topic, isId) && scope.overlaps(request.first)) details.produced(event);
       },
     },
 
-    ListOffsets({ origin, requestBody, responseBody }) {
-      if (requestBody === null || responseBody === null || !scope.overlaps(origin.first, null)) return;
+    ListOffsets({ request, requestBody, responseBody }) {
+      if (requestBody === null || responseBody === null || !scope.overlaps(request.first, null)) return;
       const asked = new ByPartition<number>();
       for (const { name, partitions } of requestBody.topics)
         for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
-      for (const { name: topic, partitions } of responseBody.topics.filter(({ name }) => choice.mayNeed(origin.client, name))) {
+      for (const { name: topic, partitions } of responseBody.topics.filter(({ name }) => choice.mayNeed(request.client, name))) {
         for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
           const timestamp = asked.get(topic, partition) ?? Number.NaN;
           const kind = timestamp >= 0 ? 'by time' : listedKinds.get(timestamp);
-          if (errorCode === 0 && offset >= 0 && kind !== undefined) told({ origin, topic, partition }, kind, offset);
+          if (errorCode === 0 && offset >= 0 && kind !== undefined) told({ request, topic, partition }, kind, offset);
         }
       }
     },
 
     OffsetFetch(exchange) {
-      if (!scope.overlaps(exchange.origin.first, null)) return;
-      for (const { origin, group, topic, isId, partition, offset } of fetchedOffsets(exchange)) {
+      if (!scope.overlaps(exchange.request.first, null)) return;
+      for (const { request, group, topic, isId, partition, offset } of fetchedOffsets(exchange)) {
         if (choice.filter?.options.group !== undefined && !choice.hasResource(GROUP, group)) continue;
-        if (!choice.mayNeed(origin.client, topic, isId)) continue;
-        const event = { origin, topic, partition };
+        if (!choice.mayNeed(request.client, topic, isId)) continue;
+        const event = { request, topic, partition };
         if (offset >= 0) told(event, 'committed', offset);
-        else details.uncommitted.set(origin.server, `${partition} ${topic} ${group}`, { ...event, group, at: origin.first });
+        else details.uncommitted.set(request.server, `${partition} ${topic} ${group}`, { ...event, group, at: request.first });
       }
     },
 
-    DescribeLogDirs({ origin, responseBody }) {
-      if (!scope.overlaps(origin.first, null)) return;
+    DescribeLogDirs({ request, responseBody }) {
+      if (!scope.overlaps(request.first, null)) return;
       for (const { name: topic, partitions } of responseBody?.results.flatMap(({ topics }) => topics) ?? []) {
         // A future replica is the copy that is being moved to another directory (KIP-113).
         for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey } of choice.hasTopic(topic) ? partitions : [])
-          if (!isFutureKey) details.diskSizes.set(`${origin.server} ${partition} ${topic}`, { origin, topic, partition, bytes });
+          if (!isFutureKey) details.diskSizes.set(`${request.server} ${partition} ${topic}`, { request, topic, partition, bytes });
       }
     },
   };

@@ -17,7 +17,7 @@ const WHOLE_KEY_BYTES = 40;
 export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Handler {
   let hasWrites = false;
 
-  function inspect({ origin, decoded }: ReadExchange, message: Decoded, partition: number, entry: number, tally: RecordTally): void {
+  function inspect({ request, decoded }: ReadExchange, message: Decoded, partition: number, entry: number, tally: RecordTally): void {
     for (const batch of decoded.context?.records(message, entry)?.batches() ?? []) {
       if (batch.isControl || !batch.holdsRecords || counts.isFull) continue;
       if (tally.source === 'read' && !tally.isNewBatch(partition, batch.baseOffset)) continue;
@@ -26,19 +26,25 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
         const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
         const valueBytes = value === NO_ENTRY ? null : contentBytes(record, value);
         counts.inspected((key === NO_ENTRY ? 0 : contentBytes(record, key)) + (valueBytes ?? 0));
-        tally.add(partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes, origin.first);
+        tally.add(partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes, request.first);
       }
     }
   }
 
   function readFetch(exchange: ReadExchange): void {
-    const { origin, decoded, requestOutline, responseOutline } = exchange;
+    const { request, decoded, requestOutline, responseOutline } = exchange;
     if (hasWrites || counts.isFull || decoded.response === null || decoded.exchange.response?.omittedBytes) return;
-    if ((requestOutline?.replicaId ?? -1) >= 0 || !scope.overlaps(origin.first)) return;
+    if ((requestOutline?.replicaId ?? -1) >= 0 || !scope.overlaps(request.first)) return;
     for (const { topic, partitions } of responseOutline?.topics ?? []) {
       for (const data of choice.hasTopic(topic) ? partitions : []) {
         if (batchesOf(decoded, 'response', data).records === 0) continue;
-        inspect(exchange, decoded.response, data.partition, data.records, counts.of(scope.model.topics.name(topic), origin.server, 'read'));
+        inspect(
+          exchange,
+          decoded.response,
+          data.partition,
+          data.records,
+          counts.of(scope.model.topics.name(topic), request.server, 'read'),
+        );
       }
     }
   }
@@ -49,11 +55,11 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     ShareFetch: readFetch,
     partitions: {
       produced(event, exchange) {
-        const { origin, decoded } = exchange;
-        if (counts.isFull || decoded.request === null || decoded.exchange.request.omittedBytes || !scope.overlaps(origin.first)) return;
+        const { request, decoded } = exchange;
+        if (counts.isFull || decoded.request === null || decoded.exchange.request.omittedBytes || !scope.overlaps(request.first)) return;
         if ((event.errorCode !== 0 && event.acks !== 0) || !choice.hasTopic(event.topic)) return;
         hasWrites = true;
-        const tally = counts.of(scope.model.topics.name(event.topic), origin.server, 'written');
+        const tally = counts.of(scope.model.topics.name(event.topic), request.server, 'written');
         if (!tally.isRetry(event)) inspect(exchange, decoded.request, event.partition, event.recordsEntry, tally);
       },
     },

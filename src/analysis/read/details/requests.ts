@@ -1,5 +1,5 @@
 import { interned } from '../../../base/collections.ts';
-import type { Origin } from '../../../origin/origin.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Details } from '../../model/details/details.ts';
 import { type ApiUsage, ConnectionLog, type RequestLog } from '../../model/details/request-log.ts';
 import { SIZE_PREFIX_BYTES } from '../../model/requests.ts';
@@ -15,18 +15,18 @@ export function requestCounts({ requests }: Details, _choice: SubjectChoice, sco
   const usagesByConnection = new WeakMap<ConnectionState, (ApiUsage | undefined)[]>();
   return {
     requestFinished(call, connectionState, { clients }) {
-      const origin = connectionState.origin(clients, call, call.first);
+      const request = connectionState.requestInfo(clients, call, call.first);
       if (!scope.overlaps(call.first)) return;
       const usages = interned(usagesByConnection, connectionState, () => []);
-      cachedUsage(origin, usages, requests).requests++;
+      cachedUsage(request, usages, requests).requests++;
     },
   };
 }
 
 /** The counters for a request's client, server and API. `byApiKey` caches them for one connection, to save a lookup in `requests`. */
-function cachedUsage(origin: Origin, byApiKey: (ApiUsage | undefined)[], requests: RequestLog): ApiUsage {
-  let usage = byApiKey[origin.apiKey];
-  if (usage?.origin.client !== origin.client || usage.isDropped) usage = byApiKey[origin.apiKey] = requests.usageOf(origin);
+function cachedUsage(request: RequestInfo, byApiKey: (ApiUsage | undefined)[], requests: RequestLog): ApiUsage {
+  let usage = byApiKey[request.apiKey];
+  if (usage?.request.client !== request.client || usage.isDropped) usage = byApiKey[request.apiKey] = requests.usageOf(request);
   return usage;
 }
 
@@ -37,7 +37,7 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   let current: ConnectionLog | null = null;
 
   /** `partitions` are all those of the topic; none if the response doesn't list them. The model's count ignores a stale response. */
-  function recordTopic({ server, last }: Origin, name: string, partitions: readonly unknown[] = []): void {
+  function recordTopic({ server, last }: RequestInfo, name: string, partitions: readonly unknown[] = []): void {
     const topic = topics.ensure(server, name, () => ({ name, server, partitions: null }));
     if (partitions.length > 0 && (topic.partitions === null || scope.overlaps(last, null)))
       topic.partitions = { count: scope.model.topics.partitionCount(name, server) ?? partitions.length, at: last };
@@ -48,69 +48,69 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
 
     requestFinished(call, connectionState, { clients }) {
       const { first } = call;
-      const origin = connectionState.origin(clients, call, first);
+      const request = connectionState.requestInfo(clients, call, first);
       current = null;
-      if ((choice.isClient && !choice.hasClient(origin.client)) || !scope.overlaps(first)) return;
+      if ((choice.isClient && !choice.hasClient(request.client)) || !scope.overlaps(first)) return;
       current = logs.get(connectionState) ?? new ConnectionLog();
       if (current.requests === 0) logs.set(connectionState, current);
-      const usage = cachedUsage(origin, current.usages, requests);
+      const usage = cachedUsage(request, current.usages, requests);
       usage.add(call);
       current.sent(call, usage, call.requestBytes - SIZE_PREFIX_BYTES);
     },
 
-    anyApi({ origin, decoded: { response }, requestOutline, responseOutline }) {
-      const request = current?.latest;
-      if (request?.call.first.number !== origin.first.number) return;
+    anyApi({ request, decoded: { response }, requestOutline, responseOutline }) {
+      const sentRequest = current?.latest;
+      if (sentRequest?.call.first.number !== request.first.number) return;
       if (requestOutline !== null) {
-        request.declared = requestOutline;
-        request.topics = responseOutline?.topics.length ? responseOutline.topics : requestOutline.topics;
+        sentRequest.declared = requestOutline;
+        sentRequest.topics = responseOutline?.topics.length ? responseOutline.topics : requestOutline.topics;
       }
       if (!response?.hasErrorCode) return;
-      requests.failed.set(origin.first, request);
-      request.usage.failed++;
-      request.usage.failedBytes += request.bytes;
+      requests.failed.set(request.first, sentRequest);
+      sentRequest.usage.failed++;
+      sentRequest.usage.failedBytes += sentRequest.bytes;
     },
 
     closed(_connection, closing, connectionState) {
       const log = logs.get(connectionState);
-      const request = log?.requestAt(closing);
-      if (log && request && scope.overlaps(closing.at))
+      const sentRequest = log?.requestAt(closing);
+      if (log && sentRequest && scope.overlaps(closing.at))
         requests.closes.push({
           ...closing,
-          origin: request.usage.origin,
-          request,
+          request: sentRequest.usage.request,
+          sentRequest,
           requests: log.requests,
           isUnnegotiated: connectionState.isUnnegotiated,
         });
     },
 
     Metadata(exchange) {
-      const { origin, responseBody } = exchange;
+      const { request, responseBody } = exchange;
       if (responseBody === null) return;
       for (const { name, errorCode, partitions } of responseBody.topics)
-        if (name !== null && errorCode === 0) recordTopic(origin, name, partitions);
-      if (asksForAllTopics(exchange) && current !== null) requests.listed({ origin, topics: responseBody.topics.length });
+        if (name !== null && errorCode === 0) recordTopic(request, name, partitions);
+      if (asksForAllTopics(exchange) && current !== null) requests.listed({ request, topics: responseBody.topics.length });
     },
 
     // A response that is one of several pages has only some partitions of its first and its last topic (KIP-966).
-    DescribeTopicPartitions({ origin, requestBody, responseBody }) {
+    DescribeTopicPartitions({ request, requestBody, responseBody }) {
       for (const { name, errorCode, partitions } of responseBody?.topics ?? []) {
         const isWhole = name !== requestBody?.cursor?.topicName && name !== responseBody?.nextCursor?.topicName;
-        if (name !== null && errorCode === 0) recordTopic(origin, name, isWhole ? partitions : []);
+        if (name !== null && errorCode === 0) recordTopic(request, name, isWhole ? partitions : []);
       }
     },
 
-    DescribeLogDirs({ origin, responseBody }) {
-      for (const { name } of responseBody?.results.flatMap((directory) => directory.topics) ?? []) recordTopic(origin, name);
+    DescribeLogDirs({ request, responseBody }) {
+      for (const { name } of responseBody?.results.flatMap((directory) => directory.topics) ?? []) recordTopic(request, name);
     },
 
-    AlterReplicaLogDirs({ origin, responseBody }) {
+    AlterReplicaLogDirs({ request, responseBody }) {
       for (const { topicName, partitions } of responseBody?.results ?? [])
-        if (partitions.some(({ errorCode }) => errorCode === 0)) recordTopic(origin, topicName);
+        if (partitions.some(({ errorCode }) => errorCode === 0)) recordTopic(request, topicName);
     },
 
     // Before version 4 a request is for one key.
-    FindCoordinator({ origin: { server, first }, requestBody, responseBody }) {
+    FindCoordinator({ request: { server, first }, requestBody, responseBody }) {
       if (requestBody === null || responseBody === null || (requestBody.keyType ?? GROUP_KEY) !== GROUP_KEY || !scope.overlaps(first, null))
         return;
       for (const { key: group, nodeId, errorCode } of responseBody.coordinators ?? [

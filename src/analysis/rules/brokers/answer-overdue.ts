@@ -22,7 +22,7 @@ export const answerOverdue: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(model) {
-    const isOverdue = ({ outcome, origin }: Wait) => outcome === 'overdue' && origin.apiKey !== FETCH;
+    const isOverdue = ({ outcome, request }: Wait) => outcome === 'overdue' && request.apiKey !== FETCH;
     for (const { cause, server, words, fields } of unansweredWaits(model, isOverdue)) {
       const isNetwork = 'paths' in cause;
       yield {

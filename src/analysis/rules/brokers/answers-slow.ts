@@ -2,10 +2,10 @@ import type { NonEmpty } from '../../../base/collections.ts';
 import { indexed, isNonEmpty, maxOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import { Server } from '../../../origin/server.ts';
-import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { Server } from '../../../request/server.ts';
+import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Broker, mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
@@ -67,8 +67,8 @@ export const answersSlow: Rule = {
     }
     for (const [cause, all] of waitsByCause(model)) {
       // Late responses of a broker that had an outage are already reported in the finding about that outage.
-      const counts = ({ origin }: Wait) =>
-        cause instanceof Server ? promptApis.has(origin.apiKey) : !cause.servers.includes(origin.server);
+      const counts = ({ request }: Wait) =>
+        cause instanceof Server ? promptApis.has(request.apiKey) : !cause.servers.includes(request.server);
       const group = all.filter((each) => isLate(each) && counts(each));
       if (!isNonEmpty(group)) continue;
       if (!(cause instanceof Server)) yield delayedByFollower(model, cause, group);
@@ -116,7 +116,7 @@ function* slowServer(model: Model, server: Server, waits: NonEmpty<Wait>): Gener
 function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slowFollower: Broker | null): Finding {
   const { words, fields } = describeWaits(model, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
-  const followed = needIsr ? group.map(({ origin }) => hasFollowers(model, origin)) : [];
+  const followed = needIsr ? group.map(({ request }) => hasFollowers(model, request)) : [];
   const shrunk = needIsr ? shrunkAfter(model, group[0]) : [];
   return {
     ...fields,
@@ -141,7 +141,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
 /** Latency tables also count the time behind earlier requests, so their maximum can be well above the longest delay. */
 function queuedSentence(group: NonEmpty<Wait>): Message | null {
   // The latency of a Fetch also has the wait that it allowed.
-  const latency = maxOf(group, ({ origin, until }) => (origin.apiKey === FETCH ? 0 : elapsed(origin.first, until)));
+  const latency = maxOf(group, ({ request, until }) => (request.apiKey === FETCH ? 0 : elapsed(request.first, until)));
   if (latency < maxOf(group, ({ millis }) => millis) + MIN_QUEUED_MILLIS) return null;
   return message`requests also queued behind earlier ones, so clients waited up to ${say.duration(latency)} in total`;
 }
@@ -151,9 +151,9 @@ function queuedSentence(group: NonEmpty<Wait>): Message | null {
  * others, such as the one that followers use.
  */
 function outageAround(model: Model, group: NonEmpty<Wait>): Outage[] {
-  const byOutage = indexed(group, ({ origin, broker }) => {
-    const at = (time: Instant) => outageAt(model, origin.server, time, (each) => brokerOf(model, each) === broker, RECOVERY_MILLIS);
-    return at(origin.first) ?? at(origin.last);
+  const byOutage = indexed(group, ({ request, broker }) => {
+    const at = (time: Instant) => outageAt(model, request.server, time, (each) => brokerOf(model, each) === broker, RECOVERY_MILLIS);
+    return at(request.first) ?? at(request.last);
   });
   return [...byOutage].flatMap(([outage, { length }]) => (outage !== undefined && length * 2 > group.length ? outage : []));
 }
@@ -162,20 +162,20 @@ function outageAround(model: Model, group: NonEmpty<Wait>): Outage[] {
  * The partition states in which the ISR shrank around the end of a wait. A leader responds as soon as the slow follower is out of the ISR,
  * but clients see the new ISR only at their next metadata refresh.
  */
-function shrunkAfter(model: Model, { origin, broker }: Wait): PartitionState[] {
+function shrunkAfter(model: Model, { request, broker }: Wait): PartitionState[] {
   return partitionChanges(model)
     .filter(({ leader, from, to }) => leader === broker && to.isr.length < from.isr.length)
     .map(({ to }) => to)
-    .filter(({ since }) => isAfter(since, origin.first) && elapsed(origin.last, since) < TIMEOUT_MILLIS);
+    .filter(({ since }) => isAfter(since, request.first) && elapsed(request.last, since) < TIMEOUT_MILLIS);
 }
 
 /**
  * The causes of NOT_ENOUGH_REPLICAS errors during a wait. While the ISR is smaller than min.insync.replicas, the high watermark doesn't
  * advance (KIP-966).
  */
-function belowMinIsr(model: Model, { origin }: Wait) {
+function belowMinIsr(model: Model, { request }: Wait) {
   return reportedErrors(model)
-    .filter(({ failure }) => minIsrErrors.has(failure.code) && mayBeOneCluster(model, failure.origin.server, origin.server))
-    .filter(({ failure }) => isAfter(failure.last, origin.first) && elapsed(origin.last, failure.first) < TIMEOUT_MILLIS)
+    .filter(({ failure }) => minIsrErrors.has(failure.code) && mayBeOneCluster(model, failure.request.server, request.server))
+    .filter(({ failure }) => isAfter(failure.last, request.first) && elapsed(request.last, failure.first) < TIMEOUT_MILLIS)
     .flatMap(({ cause }) => cause ?? []);
 }

@@ -1,8 +1,8 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import { EARLY_MILLIS } from '../../../origin/timings.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerCount, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { lossesOf } from '../../entities/losses.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
@@ -121,7 +121,7 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   };
 }
 
-const lossesByServer = derived((model) => indexed(lossesOf(model), ({ origin }) => origin.server));
+const lossesByServer = derived((model) => indexed(lossesOf(model), ({ request }) => request.server));
 
 /** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
 function recordsLostIn(model: Model, outage: Outage): number {
@@ -129,8 +129,8 @@ function recordsLostIn(model: Model, outage: Outage): number {
   const losses = [...new Set([...servers, ...brokerOf(model, outage).servers])].flatMap(
     (server) => lossesByServer(model).get(server) ?? [],
   );
-  return sumOf(losses, ({ origin, proof, records }) => {
-    const isBefore = elapsed(origin.first, stops[0]?.at ?? first) >= 0 && elapsed(origin.last, first) < ISR_MILLIS;
+  return sumOf(losses, ({ request, proof, records }) => {
+    const isBefore = elapsed(request.first, stops[0]?.at ?? first) >= 0 && elapsed(request.last, first) < ISR_MILLIS;
     return isBefore && elapsed(proof.last, first) < EARLY_MILLIS ? records : 0;
   });
 }

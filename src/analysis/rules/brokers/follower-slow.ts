@@ -1,7 +1,7 @@
 import { indexed, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -38,9 +38,9 @@ export const followerSlow: Rule = {
 function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): Finding {
   const longest = periods.reduce((one, other) => (elapsed(other.first, other.last) > elapsed(one.first, one.last) ? other : one));
   const { broker, leader, link, others, delayMillis, path } = longest;
-  const { origin } = link;
+  const { request } = link;
   const leaders = unique(periods, (period) => period.leader);
-  const clients = unique(flows, (flow) => flow.origin.client);
+  const clients = unique(flows, (flow) => flow.request.client);
   const median =
     flows
       .map(({ latency }) => latency)
@@ -56,7 +56,7 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
   return {
     title: message`writes with acks=all waited for ${say.broker(broker)}, a slow follower in the ISR`,
     text: [
-      message`${say.broker(broker)} (${say.host(origin.endpoint)}) took ${say.duration(delayMillis)} (median) to confirm the records that it fetched from ${say.broker(leader)}${roundTrip(longest)}`,
+      message`${say.broker(broker)} (${say.host(request.endpoint)}) took ${say.duration(delayMillis)} (median) to confirm the records that it fetched from ${say.broker(leader)}${roundTrip(longest)}`,
       others[0] &&
         message`by comparison, ${say.broker(others[0].broker)} took ${say.duration(others[0].delayMillis)}${roundTrip(others[0])}`,
       others.length > 1 && message`the other followers took ${say.listed(others.slice(1).map((each) => say.duration(each.delayMillis)))}`,
@@ -72,23 +72,23 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
     about: {
       brokers: [broker],
       resources: others.slice(0, 1).map((compared) => ({ typeName: 'BROKER', name: `${compared.broker.nodeId}` })),
-      servers: unique(periods, (period) => period.link.origin.server),
+      servers: unique(periods, (period) => period.link.request.server),
       clients,
       topics: unique(flows, ({ topic }) => topic),
     },
     count: sumOf(periods, ({ count }) => count),
     ...spanOf(periods),
-    ...sentBy(origin),
-    evidence: { view: 'lines', apis: [FETCH], host: origin.client.host, server: origin.server },
+    ...sentBy(request),
+    evidence: { view: 'lines', apis: [FETCH], host: request.client.host, server: request.server },
     harm: delayMillis >= HARMFUL_MILLIS ? { kind: 'blocked', clients: clients.length, millis: delayMillis } : null,
-    subjects: [broker, origin.client, ...clients],
+    subjects: [broker, request.client, ...clients],
   };
 }
 
 const followedFlows = derived((model) =>
   indexed(
     flowsOf(model).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
-    ({ origin }) => origin.client.nodeId,
+    ({ request }) => request.client.nodeId,
   ),
 );
 
@@ -99,7 +99,7 @@ function waitingFlows(model: Model, periods: NonEmpty<SlowFollower>): Flow[] {
   const leastMillis = periods.reduce((least, { delayMillis }) => Math.min(least, delayMillis), Number.POSITIVE_INFINITY);
   return topics
     .flatMap(({ flows }) => flows)
-    .filter(({ acks, origin }) => acks === ACKS_ALL && oneForEachLeader.some((period) => isLeader(period, origin.server)))
+    .filter(({ acks, request }) => acks === ACKS_ALL && oneForEachLeader.some((period) => isLeader(period, request.server)))
     .filter(({ latency }) => (latency.percentiles()?.max ?? 0) >= leastMillis)
     .sort((one, other) => other.requests - one.requests);
 }

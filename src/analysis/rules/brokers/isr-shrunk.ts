@@ -1,9 +1,9 @@
 import { indexed, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -32,7 +32,7 @@ export const isrShrunk: Rule = {
     const reassignments = indexed(adminOperations(model), (each) => (each.kind === 'reassigned' ? each.topic : null));
     const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(model, nodeId, state);
     const isPlanned = (period: OutOfSyncPeriod) =>
-      !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first));
+      !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ request }) => isPartOfReassignment(period, request.first));
     const unplanned = outOfSyncPeriods(model).filter((period) => period.hadLeader && !isPlanned(period));
     const causeOf = (period: OutOfSyncPeriod) => outageOf(period) ?? period.broker;
     for (const [cause, group] of indexed(unplanned, causeOf)) {

@@ -1,8 +1,8 @@
 import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { isAfter, spanOf } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { KAFKA_STORAGE_ERROR } from '../../../protocol/schema/error-codes.ts';
+import { isAfter, spanOf } from '../../../request/instants.ts';
 import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
@@ -30,7 +30,7 @@ export const logDirOffline: Rule = {
 };
 
 function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
-  const [{ origin }] = dirs;
+  const [{ request }] = dirs;
   const paths = unique(dirs, ({ path }) => path);
   const isOne = paths.length === 1;
   const names = message`log ${isOne ? 'directory' : 'directories'} ${say.listed(paths.map(say.quoted))}`;
@@ -42,7 +42,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
   return {
     title: message`${names} of ${say.broker(broker)} ${isOne ? 'was' : 'were'} offline`,
     text: [
-      message`in DescribeLogDirs, ${say.listener(model, origin.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
+      message`in DescribeLogDirs, ${say.listener(model, request.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
       partitions.size > 0 && message`the broker is listed as an offline replica of ${say.partitions([...partitions])}`,
       back === null
         ? message`the broker is running, but a failed directory stays offline until the broker is restarted`
@@ -51,9 +51,9 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
     ],
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),
-    ...spanOf(dirs.map((dir) => ({ first: dir.origin.last, last: dir.last }))),
-    server: origin.server,
-    evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: origin.server },
+    ...spanOf(dirs.map((dir) => ({ first: dir.request.last, last: dir.last }))),
+    server: request.server,
+    evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: request.server },
     harm: { kind: 'data-at-risk', count: Math.max(partitions.size, 1) },
     subjects: [...states.map(({ state }) => state), ...outOfSync, ...errors],
   };

@@ -1,7 +1,7 @@
 import { message, plain } from '../../../contract/message.ts';
 import { MAX_LISTED_PER_CLIENT } from '../../../limits.ts';
-import { elapsed } from '../../../origin/instants.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,9 +1,9 @@
 import { grouped, unique } from '../../../base/collections.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { isAfter, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { isAfter, spanOf } from '../../../request/instants.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { logsOf, type Topic } from '../../entities/topics.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
@@ -54,7 +54,7 @@ export const replicasShort: Rule = {
 function acceptedAcksAll(model: Model, topic: Topic, since: PacketPosition): boolean {
   const write = logsOf(model).get(topic.partition(0))?.producer;
   if (!write || !isAfter(write.first, since)) return false;
-  return topic.flows.some(({ origin, acks }) => origin.client === write.client && acks === ACKS_ALL);
+  return topic.flows.some(({ request, acks }) => request.client === write.client && acks === ACKS_ALL);
 }
 
 /** Whether no partition is known to have another number of replicas. */

@@ -3,12 +3,12 @@ import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../
 import { valueMessage } from '../../../configs/wording.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../../configs/writes.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
-import { elapsed, inOrder, isAfter } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { topicOfConfig } from '../../entities/resources.ts';

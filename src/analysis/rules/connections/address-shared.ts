@@ -1,10 +1,10 @@
 import { unique } from '../../../base/collections.ts';
 import { message, typed } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import type { Server } from '../../../origin/server.ts';
 import { DESCRIBE_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers.ts';
 import { countResponses, failuresOf } from '../../entities/failures.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -32,7 +32,7 @@ export const addressShared: Rule = {
   },
   *find(model) {
     const { brokersAt, clustersAt } = model.bootstraps;
-    for (const { address, brokers, origin } of sharedAddressesOf(model)) yield advertisedBySeveral(model, address, brokers, origin);
+    for (const { address, brokers, request } of sharedAddressesOf(model)) yield advertisedBySeveral(model, address, brokers, request);
     // An address whose broker was replaced also shows two ids, but they don't alternate.
     for (const [server, observations] of brokersAt)
       if (observations.alternates) yield leadsToSeveral(model, server, 'broker', observations);
@@ -41,9 +41,9 @@ export const addressShared: Rule = {
   },
 };
 
-function advertisedBySeveral(model: Model, address: string, brokers: readonly Broker[], origin: Origin): Finding {
-  const { server } = origin;
-  const misdirected = failuresOf(model).filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
+function advertisedBySeveral(model: Model, address: string, brokers: readonly Broker[], request: RequestInfo): Finding {
+  const { server } = request;
+  const misdirected = failuresOf(model).filter((each) => wrongBroker.has(each.code) && each.request.server === server);
   const count = countResponses(misdirected);
   const errors = unique(misdirected, ({ code }) => code);
   return {
@@ -54,10 +54,10 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
     ],
     about: { brokers, servers: [server, serverAt(model, address)], errors },
     count: brokers.length,
-    ...spanOf([origin, ...misdirected]),
+    ...spanOf([request, ...misdirected]),
     server,
     evidence: { view: 'lines', apis: [METADATA], server },
-    harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.origin, each.latest])),
+    harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.request, each.latest])),
     subjects: misdirected,
   };
 }
@@ -71,7 +71,7 @@ function leadsToSeveral(model: Model, server: Server, kind: 'broker' | 'cluster'
     probableCause: message`the address is a load balancer`,
     about: { brokers, servers: [server] },
     count: ids.length,
-    ...spanOf(ids.map(({ origin }) => origin.last)),
+    ...spanOf(ids.map(({ request }) => request.last)),
     server,
     evidence: { view: 'lines', apis: [kind === 'broker' ? DESCRIBE_CONFIGS : METADATA], server },
   };

@@ -1,10 +1,10 @@
 import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
-import { REQUEST_TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { isAdvertised, mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -41,22 +41,22 @@ export const advertisedUnreachable: Rule = {
   *find(model) {
     const { unfinished, lookups } = model.bootstraps;
     // A local caching resolver responds to a loopback address.
-    const lookupOf = ({ origin, advertised: [first] }: Bootstrap) =>
-      [origin.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(first?.host ?? '')}`)).find(Boolean);
+    const lookupOf = ({ request, advertised: [first] }: Bootstrap) =>
+      [request.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(first?.host ?? '')}`)).find(Boolean);
     const byLookup = indexed(unfinished.values(), lookupOf);
-    for (const group of grouped(lookups.failures.values(), ({ origin }) => origin.server)) {
+    for (const group of grouped(lookups.failures.values(), ({ request }) => request.server)) {
       const waiting = group.flatMap((lookup) => byLookup.get(lookup) ?? []);
       yield unresolved(model, group, waiting);
     }
     const stranded = byLookup.get(undefined)?.filter((each) => neverLeftBootstrap(model, each)) ?? [];
-    for (const group of grouped(stranded, ({ origin, advertised }) => [origin.server, advertised])) yield neverConnected(model, group);
+    for (const group of grouped(stranded, ({ request, advertised }) => [request.server, advertised])) yield neverConnected(model, group);
   },
 };
 
 /** The servers to which each host sent Produce or Fetch. */
 const usedServers = derived((model) => {
-  const byHost = indexed(flowsOf(model), ({ origin }) => origin.client.host);
-  return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ origin }) => origin.server)]));
+  const byHost = indexed(flowsOf(model), ({ request }) => request.client.host);
+  return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ request }) => request.server)]));
 });
 
 /** The servers to which a host sent Produce or Fetch, in the cluster of a bootstrap server. */
@@ -69,10 +69,10 @@ const acceptingAddresses = derived(
 );
 
 function neverLeftBootstrap(model: Model, bootstrap: Bootstrap): boolean {
-  const { origin, advertised, isRemote, requests, namesTopics, last } = bootstrap;
-  const { client, server } = origin;
+  const { request, advertised, isRemote, requests, namesTopics, last } = bootstrap;
+  const { client, server } = request;
   if (advertised.length === 0) return false;
-  const keepsAsking = requests >= MIN_REQUESTS && elapsed(origin.last, last) < requests * RETRY_MILLIS;
+  const keepsAsking = requests >= MIN_REQUESTS && elapsed(request.last, last) < requests * RETRY_MILLIS;
   const used = serversUsedBy(model, client.host, server);
   if (hasOtherPort(bootstrap))
     return keepsAsking && used.length === 0 && !advertised.some(({ address }) => acceptingAddresses(model).has(address));
@@ -84,7 +84,7 @@ function neverLeftBootstrap(model: Model, bootstrap: Bootstrap): boolean {
 }
 
 /** Whether the server advertises only its own host, but not the port on which it responded. A capture of that port shows no refusal. */
-function hasOtherPort({ origin: { server }, advertised, isRemote }: Bootstrap): boolean {
+function hasOtherPort({ request: { server }, advertised, isRemote }: Bootstrap): boolean {
   return advertised.every(({ host, port, isLoopback }) => port !== server.port && (isLoopback ? !isRemote : host === server.host));
 }
 
@@ -109,8 +109,8 @@ function attemptsToReach(model: Model, { advertised }: Bootstrap, hosts: readonl
 }
 
 function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
-  const [{ origin, advertised }] = group;
-  const clients = group.map((each) => each.origin.client);
+  const [{ request, advertised }] = group;
+  const clients = group.map((each) => each.request.client);
   const hosts = unique(clients, ({ host }) => host);
   const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
   const isPortWrong = hasOtherPort(group[0]);
@@ -119,7 +119,7 @@ function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
   return {
     title: message`${clientsInBrief(clients)} reached the bootstrap server, but not the advertised brokers`,
     text: [
-      message`${say.listener(model, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
+      message`${say.listener(model, request.server)} advertises brokers at ${addresses} (advertised.listeners)`,
       message`${say.clients(clients)} got these addresses, but the capture shows no request beyond bootstrapping`,
       isLoopback && message`for a client on ${say.hosts(hosts)}, a loopback address means its own host, not the broker's`,
       attempts.length > 0 &&
@@ -128,45 +128,45 @@ function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
     probableCause: isPortWrong
       ? message`the advertised port is wrong, since the server responded on another one`
       : !isLoopback && message`${say.hosts(hosts)} cannot reach the brokers by the advertised ${say.plural(advertised.length, 'name')}`,
-    about: { servers: [origin.server, ...advertised.map(({ address }) => serverAt(model, address))], clients, hosts },
+    about: { servers: [request.server, ...advertised.map(({ address }) => serverAt(model, address))], clients, hosts },
     showValuesOf,
     count: group.length,
-    ...spanOf(group.map((each) => each.origin.last)),
-    ...sentBy(origin),
-    evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
-    harm: { kind: 'blocked', clients: group.length, millis: elapsed(origin.last, model.capture.end) },
+    ...spanOf(group.map((each) => each.request.last)),
+    ...sentBy(request),
+    evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
+    harm: { kind: 'blocked', clients: group.length, millis: elapsed(request.last, model.capture.end) },
     subjects: attempts,
     until: model.capture.end,
   };
 }
 
 function unresolved(model: Model, group: NonEmpty<FailedLookup>, waiting: readonly Bootstrap[]): Finding {
-  const { origin } = waiting[0] ?? group[0];
+  const { request } = waiting[0] ?? group[0];
   const { first, last } = spanOf(group);
   const count = sumOf(group, (each) => each.count);
   const [names, hosts] = [unique(group, ({ name }) => name), unique(group, ({ host }) => host)];
   const errors = say.listed(group.map(({ error }) => plain(error)));
   // A consumer may reach its coordinator, so its bootstrap counts as finished even if it is stuck.
   const idle = hosts
-    .filter((host) => serversUsedBy(model, host, origin.server).length === 0)
-    .flatMap((host) => model.network.useOf(host, origin.server)?.clients ?? []);
-  const stuck = [...new Set([...waiting.map((each) => each.origin.client), ...idle])];
+    .filter((host) => serversUsedBy(model, host, request.server).length === 0)
+    .flatMap((host) => model.network.useOf(host, request.server)?.clients ?? []);
+  const stuck = [...new Set([...waiting.map((each) => each.request.client), ...idle])];
   // On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is harmless.
   const isHarmful = stuck.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
   const which = names.length === 1 ? message`the advertised name ${say.host(group[0].name)}` : say.counted(names.length, 'advertised name');
   return {
     title: message`${say.hostsInBrief(hosts)} cannot resolve ${which}`,
     text: [
-      message`${say.listener(model, origin.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
+      message`${say.listener(model, request.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
       message`DNS responded to ${say.hosts(hosts)} with ${errors} ${say.times(count)} (packet ${first.number})`,
       stuck.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuck)}`,
     ],
-    about: { servers: [origin.server], clients: stuck, hosts },
+    about: { servers: [request.server], clients: stuck, hosts },
     showValuesOf,
     count,
-    ...spanOf([origin.last, first, last]),
-    ...(waiting.length > 0 ? sentBy(origin) : { server: origin.server }),
-    evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
+    ...spanOf([request.last, first, last]),
+    ...(waiting.length > 0 ? sentBy(request) : { server: request.server }),
+    evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
     harm: isHarmful ? { kind: 'blocked', clients: stuck.length, millis: elapsed(first, model.capture.end) } : null,
   };
 }

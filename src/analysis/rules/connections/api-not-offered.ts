@@ -1,7 +1,6 @@
 import { grouped } from '../../../base/collections.ts';
 import { isJavaClientSince } from '../../../contract/client-libraries.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
 import {
   ALTER_CONFIGS,
   API_VERSIONS,
@@ -11,6 +10,7 @@ import {
   LIST_CONFIG_RESOURCES,
   METADATA,
 } from '../../../protocol/schema/api-keys.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
@@ -70,28 +70,28 @@ function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: 
 function missingVersions(model: Model): Finding[] {
   const idle = [...model.profiles.all()].filter(hasAskedNothing);
   if (idle.length === 0 || !wouldShowAllBrokers(model)) return [];
-  const gaps = idle.flatMap(({ software, lifeCycle: { latest: origin } }) => {
-    const { offer } = model.servers.of(origin.server);
+  const gaps = idle.flatMap(({ software, lifeCycle: { latest: request } }) => {
+    const { offer } = model.servers.of(request.server);
     if (!offer?.versions.has(DESCRIBE_CONFIGS)) return [];
     const need = NEEDED_VERSIONS.find(
       ({ apiKey, version, release }) =>
         (offer.versions.get(apiKey)?.max ?? -1) < version && software.some((each) => isJavaClientSince(each, release)),
     );
-    return need ? { origin, need, offer } : [];
+    return need ? { request, need, offer } : [];
   });
-  return grouped(gaps, ({ origin, need }) => [origin.server, need]).map((alike) => {
+  return grouped(gaps, ({ request, need }) => [request.server, need]).map((alike) => {
     const [
       {
-        origin: { server },
+        request: { server },
         need,
         offer,
       },
     ] = alike;
-    const origins = alike.map(({ origin }) => origin);
-    const clients = origins.map(({ client }) => client);
+    const requests = alike.map(({ request }) => request);
+    const clients = requests.map(({ client }) => client);
     const [api, offered] = [say.api(need.apiKey), offer.versions.get(need.apiKey)];
     const lack = offered ? message`offers ${api} only up to version ${offered.max}` : message`does not offer ${api}`;
-    return findingFrom(origins, {
+    return findingFrom(requests, {
       title: message`${say.listener(model, server, 'short')} ${lack}`,
       text: [
         message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
@@ -100,7 +100,7 @@ function missingVersions(model: Model): Finding[] {
         message`so the capture cannot show whether the client made that call`,
       ],
       about: atServers(model, [server]),
-      ...spanOf([offer.at, ...origins]),
+      ...spanOf([offer.at, ...requests]),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },
     });
   });

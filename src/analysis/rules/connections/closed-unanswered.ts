@@ -1,8 +1,8 @@
 import { maxOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -46,18 +46,18 @@ export const closedUnanswered: Rule = {
       probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
       showValuesOf,
     }));
-    const silent = closedFor(model, 'not-kafka', ([{ origin }]) => ({
+    const silent = closedFor(model, 'not-kafka', ([{ request }]) => ({
       occasion: message`without sending any data`,
       cause: [message`the capture has no Kafka response from that address`],
-      probableCause: usesTls(model, origin.server)
+      probableCause: usesTls(model, request.server)
         ? message`the listener requires TLS, which other connections to it use`
-        : origin.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`,
+        : request.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`,
     }));
     // If the server is a proxy, the finding about its own connections to a broker explains these.
     for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
     yield* closedFor(model, 'idle', (group) => {
       const idle = say.atLeast(
-        group.map(({ answeredAt, origin }) => elapsed(answeredAt, origin.first)),
+        group.map(({ answeredAt, request }) => elapsed(answeredAt, request.first)),
         say.duration,
       );
       return {
@@ -69,7 +69,7 @@ export const closedUnanswered: Rule = {
     yield* closedFor(model, 'stale', (group) => ({
       occasion: message`that began before the capture`,
       cause: [
-        message`the capture shows no earlier response on ${unique(group, ({ origin }) => origin.endpoint).length === 1 ? 'it' : 'them'}`,
+        message`the capture shows no earlier response on ${unique(group, ({ request }) => request.endpoint).length === 1 ? 'it' : 'them'}`,
       ],
     }));
     yield* closedFor(model, 'unknown', (group) => ({ occasion: message`without a response`, ...commonTrait(model, group) }));
@@ -90,9 +90,9 @@ function sizeOf(group: readonly Closing[]): Message {
 function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boolean) {
   const [first] = oldest;
   if (first === undefined) return { cause: [] };
-  const { apiKey, server } = first.origin;
+  const { apiKey, server } = first.request;
   const { offer, apis } = model.servers.of(server);
-  const isSame = oldest.every(({ origin, apiVersion }) => origin.apiKey === apiKey && apiVersion === first.apiVersion);
+  const isSame = oldest.every(({ request, apiVersion }) => request.apiKey === apiKey && apiVersion === first.apiVersion);
   // A snapshot length may have cut the ApiVersions response short.
   if (!isSame || offer !== null || apis.has(API_VERSIONS)) return { cause: [] };
   const served = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
@@ -112,15 +112,15 @@ function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boo
 /** What the closed connections have in common. It suggests a cause only if they were closed one after another, not by a single event. */
 function commonTrait(model: Model, group: readonly Closing[]) {
   const oldest = group.filter(({ behind }) => behind === null);
-  const opened = ({ origin }: Closing) => connectionOf(model, origin)?.first ?? null;
-  const { first } = spanOf(oldest.map(({ origin }) => origin));
+  const opened = ({ request }: Closing) => connectionOf(model, request)?.first ?? null;
+  const { first } = spanOf(oldest.map(({ request }) => request));
   const isRepeated = oldest.some((each) => elapsed(first, opened(each)) > 0);
   if (oldest.length > 0 && oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) {
     const probableCause = isRepeated && message`the request is too large for the broker (socket.request.max.bytes)`;
     return { cause: [message`the request had ${sizeOf(oldest)}`], probableCause, showValuesOf };
   }
   // A broker closes the connection at the first request after the session has expired, even if it couldn't tell the client (KIP-368).
-  const closedAges = oldest.map((each) => elapsed(opened(each), each.origin.first));
+  const closedAges = oldest.map((each) => elapsed(opened(each), each.request.first));
   const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
   const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
   if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown'))

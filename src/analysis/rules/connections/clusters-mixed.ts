@@ -1,7 +1,7 @@
 import { grouped } from '../../../base/collections.ts';
 import { message, typed } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -24,10 +24,10 @@ export const clustersMixed: Rule = {
   *find(model) {
     const { bootstraps, profiles } = model;
     for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
-      const servers = ids.map(({ origin }) => origin.server);
+      const servers = ids.map(({ request }) => request.server);
       // The rule `address-shared` reports a single address that leads to several clusters.
       if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
-      const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.server(origin.server)})`));
+      const clusters = say.listed(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
       const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
       const written = grouped(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
       // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
@@ -41,7 +41,7 @@ export const clustersMixed: Rule = {
         probableCause: choosesAtStart && message`its bootstrap.servers has addresses of different clusters`,
         about: { servers, clients: [client], hosts: [client.host], topics: written.flat().map(({ topic }) => topic) },
         count: ids.length,
-        ...spanOf(ids.map(({ origin }) => origin.last)),
+        ...spanOf(ids.map(({ request }) => request.last)),
         client: client.host,
         clientId: client.id,
         evidence: { view: 'lines', apis: [METADATA], clients: [client] },

@@ -1,9 +1,9 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import type { Server } from '../../../origin/server.ts';
-import { EARLY_MILLIS, TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { isAdvertised } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -47,7 +47,7 @@ function lastByServer(connections: readonly Connection[]) {
 const lastAccepted = derived((model) => lastByServer(tcpConnections(model).filter(({ answer }) => answer === 'accepted')));
 const firstServed = derived((model) => lastByServer(tcpConnections(model).filter(hasServerData).reverse()));
 const lastServed = derived((model) => lastByServer(tcpConnections(model).filter(hasServerData)));
-const workingHosts = derived((model) => new Set(flowsOf(model).map(({ origin }) => origin.client.host)));
+const workingHosts = derived((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
 
 function refusedConnections(model: Model): Connection[] {
   return tcpConnections(model).filter(

@@ -17,25 +17,25 @@ export const kafka4Refuses: Rule = {
   },
   *find(model) {
     const refused = closings(model).filter(({ why }) => why === 'old-version');
-    const refusedNow = new Set(refused.map(({ origin, apiVersion }) => versionKey(origin, apiVersion)));
+    const refusedNow = new Set(refused.map(({ request, apiVersion }) => versionKey(request, apiVersion)));
     const served = [...model.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
-    for (const group of grouped(served, ({ origin }) => origin.client.id)) {
-      const [{ origin }] = group;
-      const clients = unique(group, (each) => each.origin.client);
-      const versions = say.listed(group.map((each) => message`${say.api(each.origin.apiKey)} version ${each.apiVersion}`));
+    for (const group of grouped(served, ({ request }) => request.client.id)) {
+      const [{ request }] = group;
+      const clients = unique(group, (each) => each.request.client);
+      const versions = say.listed(group.map((each) => message`${say.api(each.request.apiKey)} version ${each.apiVersion}`));
       const count = sumOf(group, ({ requests }) => requests);
       yield {
-        title: message`${clientsInBrief([origin.client])} uses request versions that Kafka 4 refuses`,
+        title: message`${clientsInBrief([request.client])} uses request versions that Kafka 4 refuses`,
         text: [
           message`${say.clients(clients)} sent ${say.counted(count, 'request')} with ${versions}`,
           message`brokers of Kafka 4 refuse such requests`,
         ],
         about: { clients },
         count,
-        first: origin.first,
+        first: request.first,
         last: null,
-        clientId: origin.client.id,
-        evidence: requestsLike(origin),
+        clientId: request.client.id,
+        evidence: requestsLike(request),
       };
     }
   },

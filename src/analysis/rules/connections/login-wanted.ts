@@ -13,8 +13,8 @@ export const loginWanted: Rule = {
     action: "Set the client's security.protocol to SASL_PLAINTEXT or SASL_SSL, and configure a mechanism and credentials.",
   },
   find: (model) =>
-    closedFor(model, 'login-missing', ([{ origin }]) => {
-      const usesSasl = saslServers(model).has(origin.server);
+    closedFor(model, 'login-missing', ([{ request }]) => {
+      const usesSasl = saslServers(model).has(request.server);
       return {
         occasion: message`that had not authenticated with SASL`,
         cause: [message`the client had not authenticated`, usesSasl && message`the listener requires a SASL login`],
@@ -24,4 +24,4 @@ export const loginWanted: Rule = {
 };
 
 /** A listener that accepts a SASL login requires one on every connection. */
-const saslServers = derived(({ logins }) => new Set(Array.from(logins.all(), ({ origin }) => origin.server)));
+const saslServers = derived(({ logins }) => new Set(Array.from(logins.all(), ({ request }) => request.server)));

@@ -1,10 +1,10 @@
 import { indexed } from '../../../base/collections.ts';
 import { int16, int32 } from '../../../base/wire/bytes.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { isAdvertised, isAdvertisedPort } from '../../entities/brokers.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
@@ -63,17 +63,17 @@ function isKafkaRequest(bytes: Uint8Array): boolean {
 /** Finds clients that bootstrap from a KRaft controller, which is recognized by having no Metadata API. */
 function controllers(model: Model): Finding[] {
   const withoutMetadata = [...model.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
-  const abandoned = withoutMetadata.map(({ origin }) => origin).filter((origin) => hasGivenUp(model, origin));
-  return [...indexed(abandoned, ({ server }) => server)].map(([server, origins]) => {
-    const clients = origins.map(({ client }) => client);
-    return findingFrom(origins, {
+  const abandoned = withoutMetadata.map(({ request }) => request).filter((request) => hasGivenUp(model, request));
+  return [...indexed(abandoned, ({ server }) => server)].map(([server, requests]) => {
+    const clients = requests.map(({ client }) => client);
+    return findingFrom(requests, {
       title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
       text: [message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`],
       probableCause: message`the client has that address in its bootstrap.servers`,
       about: { servers: [server] },
-      ...spanOf(origins.map(({ last }) => last)),
+      ...spanOf(requests.map(({ last }) => last)),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },
-      harm: blockedDuring(origins),
+      harm: blockedDuring(requests),
     });
   });
 }
@@ -82,7 +82,7 @@ function controllers(model: Model): Finding[] {
  * Whether a client stopped after ApiVersions. Brokers connect to a controller too, but send further requests unless the connection or the
  * capture ends first.
  */
-function hasGivenUp(model: Model, origin: Origin): boolean {
-  const hasLeft = connectionOf(model, origin)?.outcome === 'closed-by-client' || elapsed(origin.last, model.capture.end) > TIMEOUT_MILLIS;
-  return hasLeft && elapsed(origin.first, origin.last) < TIMEOUT_MILLIS;
+function hasGivenUp(model: Model, request: RequestInfo): boolean {
+  const hasLeft = connectionOf(model, request)?.outcome === 'closed-by-client' || elapsed(request.last, model.capture.end) > TIMEOUT_MILLIS;
+  return hasLeft && elapsed(request.first, request.last) < TIMEOUT_MILLIS;
 }

@@ -1,6 +1,6 @@
 import { grouped } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
@@ -26,35 +26,35 @@ export const responseTooLarge: Rule = {
   *find(model) {
     const closed = [...model.connections.closeTriggers.values()]
       .filter((each) => each.kind === 'large-response')
-      .filter(({ origin, at }) => {
-        const connection = connectionOf(model, origin);
+      .filter(({ request, at }) => {
+        const connection = connectionOf(model, request);
         // The close must follow the response: franz-go cancels a fetch by closing the connection, and the later response then gets a reset.
         const millis = elapsed(at, connection?.ended ?? null);
         return connection?.outcome === 'closed-by-client' && millis >= 0 && millis < CLOSE_MILLIS;
       });
-    for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
-      const [{ origin, bytes, maxBytes }] = group;
-      const { client } = origin;
-      const origins = group.map((each) => each.origin);
-      const span = spanOf(origins);
+    for (const group of grouped(closed, ({ request, bytes }) => [request.client.serial, request.apiKey, bytes])) {
+      const [{ request, bytes, maxBytes }] = group;
+      const { client } = request;
+      const requests = group.map((each) => each.request);
+      const span = spanOf(requests);
       // A broker sends the first batch whole, even if it exceeds the requested maximum (KIP-74).
       const isOversized = maxBytes !== null && bytes > maxBytes;
       const wasUnread =
-        group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(model, each.origin)?.isReset));
+        group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(model, each.request)?.isReset));
       // Require quick retries. A tool that runs periodically also closes after the same response, and a single close may be a shutdown.
       const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
       if (!isRetried || !(isOversized || wasUnread)) continue;
       const times = say.times(group.length);
-      yield findingFrom(origins, {
+      yield findingFrom(requests, {
         title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
         text: [
-          message`${say.client(client)} closed its connection ${times} when a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)} arrived`,
+          message`${say.client(client)} closed its connection ${times} when a ${say.api(request.apiKey)} response of ${say.bytes(bytes)} arrived`,
           isOversized && message`the client had asked for at most ${say.bytes(maxBytes)}`,
           isOversized && message`a broker returns the first batch whole, even if it exceeds that limit`,
         ],
         probableCause: message`the response is too large for the client`,
         evidence: { view: 'trace', clients: [client], host: client.host },
-        harm: blockedDuring(origins),
+        harm: blockedDuring(requests),
         subjects: [client],
       });
     }

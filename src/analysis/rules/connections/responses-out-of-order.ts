@@ -14,21 +14,21 @@ export const responsesOutOfOrder: Rule = {
   },
   *find(model) {
     const { unanswered, overtaken } = model.connections;
-    const skipped = unanswered.all().filter(({ origin, isEndedByClose }) => origin.responseState === 'unanswered' && !isEndedByClose);
-    for (const group of grouped([...overtaken.values(), ...skipped], (each) => [each.origin.server, 'correlationId' in each])) {
+    const skipped = unanswered.all().filter(({ request, isEndedByClose }) => request.responseState === 'unanswered' && !isEndedByClose);
+    for (const group of grouped([...overtaken.values(), ...skipped], (each) => [each.request.server, 'correlationId' in each])) {
       const [first] = group;
-      const { server } = first.origin;
-      const origins = group.map(({ origin }) => origin);
+      const { server } = first.request;
+      const requests = group.map(({ request }) => request);
       const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
       const responses = say.counted(group.length, 'response');
       const isSkipped = !('correlationId' in first);
-      yield findingFrom(origins, {
+      yield findingFrom(requests, {
         title: isSkipped ? message`${briefListener} skipped ${responses}` : message`${briefListener} sent ${responses} out of order`,
         text: [
           isSkipped
             ? message`${listener} responded to later requests on a connection, but the capture has no response to ${say.counted(group.length, 'earlier request')}`
             : message`${listener} responded out of order ${say.times(group.length)}`,
-          message`this affected ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(origins.map(({ client }) => client))}`,
+          message`this affected ${say.listed(requests.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(requests.map(({ client }) => client))}`,
           !isSkipped && message`the response with correlation id ${first.correlationId} came after the response to a later request`,
         ],
         about: atServers(model, [server]),

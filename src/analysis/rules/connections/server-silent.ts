@@ -43,7 +43,7 @@ export const serverSilent: Rule = {
         text: [
           message`${clients} sent ${say.counted(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
-          bootstrap && message`the bootstrap server ${say.server(bootstrap.origin.server)} did respond, but no advertised address did`,
+          bootstrap && message`the bootstrap server ${say.server(bootstrap.request.server)} did respond, but no advertised address did`,
           ...comparedConnections(model, group),
         ],
         probableCause: bootstrap && message`the advertised address is unreachable from ${briefHosts}`,

@@ -29,18 +29,18 @@ export const versionRefused: Rule = {
   },
   *find(model) {
     const refused = closings(model).filter(({ why }) => REASONS.includes(why));
-    for (const group of grouped(refused, ({ origin, apiVersion, why }) => [versionKey(origin, apiVersion), origin.server, why])) {
-      const [{ origin, apiVersion, why }] = group;
-      const { client, server, apiKey } = origin;
-      const origins = group.map((each) => each.origin);
-      const clients = unique(origins, (each) => each.client);
+    for (const group of grouped(refused, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why])) {
+      const [{ request, apiVersion, why }] = group;
+      const { client, server, apiKey } = request;
+      const requests = group.map((each) => each.request);
+      const clients = unique(requests, (each) => each.client);
       const hosts = unique(clients, ({ host }) => host);
-      const request = message`${say.api(apiKey)} version ${apiVersion}`;
+      const requestText = message`${say.api(apiKey)} version ${apiVersion}`;
       const { offer } = model.servers.of(server);
-      yield findingFrom(origins, {
-        title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${request}`,
+      yield findingFrom(requests, {
+        title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
         text: [
-          message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${request}`,
+          message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${requestText}`,
           message`${say.listener(model, server)} closed the connection instead of responding`,
           why === 'version' && offer !== null && message`the broker does not support that version`,
           why === 'unnegotiated' &&
@@ -50,7 +50,7 @@ export const versionRefused: Rule = {
         probableCause: probableCause(why, offer),
         about: { ...atServers(model, [server]), hosts },
         evidence: { view: 'trace', server, clients: [client], host: client.host },
-        harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(origins),
+        harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(requests),
       });
     }
   },

@@ -1,8 +1,8 @@
 import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { type FetchPosition, type GroupStart, groupStartsOf } from '../../entities/positions.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
@@ -36,7 +36,7 @@ export const beganAtEnd: Rule = {
   },
   *find(model) {
     const all = groupStartsOf(model).filter((start) => skipsRecords(model, start));
-    const keyOf = (start: GroupStart) => [start.group ?? start.origin.client.serial, start.topic];
+    const keyOf = (start: GroupStart) => [start.group ?? start.request.client.serial, start.topic];
     for (const starts of grouped(all, keyOf)) yield describe(starts);
     const shareStarts = sharePartitionsOf(model).flatMap((share) => shareStartAtEnd(model, share) ?? []);
     for (const starts of grouped(shareStarts, ({ group, topic }) => [group, topic])) yield describeShareGroup(starts);
@@ -48,9 +48,9 @@ export const beganAtEnd: Rule = {
  * its fetches show where the consumer began, and whether it went back later.
  */
 function skipsRecords(model: Model, start: GroupStart): boolean {
-  const { origin, partition, end } = start;
+  const { request, partition, end } = start;
   if (end === null || end <= (partition.log?.logStartOffset ?? 0)) return false;
-  const positions = positionsOfConsumer(model, start).filter((each) => isAfter(each.origin.first, origin.first));
+  const positions = positionsOfConsumer(model, start).filter((each) => isAfter(each.request.first, request.first));
   return (positions[0]?.firstOffset ?? -1) >= end && !positions.some((position) => hasReadBelow(position, end));
 }
 
@@ -61,10 +61,10 @@ function hasReadBelow({ firstOffset, offset, furthest, reread, longestReread }: 
 function describe(starts: NonEmpty<GroupStart>): Finding {
   const [start] = starts;
   const { topic } = start;
-  const origins = starts.map(({ origin }) => origin);
+  const requests = starts.map(({ request }) => request);
   const partitions = starts.map((each) => each.partition);
   const about = { ...aboutConsumers(starts), topics: [topic] };
-  return findingFrom(origins, {
+  return findingFrom(requests, {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
     text: [
       message`${fullNames(starts)} had no committed offset in ${say.partitions(partitions)}`,
@@ -72,16 +72,16 @@ function describe(starts: NonEmpty<GroupStart>): Finding {
     ],
     probableCause: message`the consumer has auto.offset.reset=latest`,
     about,
-    ...spanOf(origins.map(({ last }) => last)),
+    ...spanOf(requests.map(({ last }) => last)),
     resource: topic,
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: about.clients },
   });
 }
 
-/** A new share group that began at the end of a partition. `origin` is its first ShareFetch. */
-interface ShareStart extends Pick<SharePartition, 'origin' | 'group' | 'topic' | 'partition'> {
+/** A new share group that began at the end of a partition. `request` is its first ShareFetch. */
+interface ShareStart extends Pick<SharePartition, 'request' | 'group' | 'topic' | 'partition'> {
   /** The first ShareFetch that got records, or else the latest one. */
-  readonly shownBy: Origin;
+  readonly shownBy: RequestInfo;
   readonly offset: number;
   /** Otherwise `offset` is only the last known end, or the first offset that a captured member got. */
   readonly isExact: boolean;
@@ -97,26 +97,26 @@ interface ShareStart extends Pick<SharePartition, 'origin' | 'group' | 'topic' |
 function shareStartAtEnd(model: Model, share: SharePartition): ShareStart | null {
   const { group, topic, partition, firstFetch, lowest, isNew } = share;
   if (firstFetch === null) return null;
-  const { origin, session } = firstFetch;
-  const sinceCreation = elapsed(model.sharePartitions.creations.get(origin.server, group.id)?.first ?? null, origin.first);
+  const { request, session } = firstFetch;
+  const sinceCreation = elapsed(model.sharePartitions.creations.get(request.server, group.id)?.first ?? null, request.first);
   if (!isNew && !(sinceCreation >= 0 && sinceCreation < FIRST_FETCH_MILLIS)) return null;
-  const reset = groupConfigAt(model, share, RESET_KEY, origin.first);
+  const reset = groupConfigAt(model, share, RESET_KEY, request.first);
   if (reset !== null && reset !== 'latest') return null;
   const { log } = partition;
-  const end = log?.highWatermark.at(secondsOf(origin.first)) ?? null;
+  const end = log?.highWatermark.at(secondsOf(request.first)) ?? null;
   const offset = lowest?.offset ?? end ?? 0;
   if ((end ?? offset) <= (log?.logStartOffset ?? 0) || offset < (end ?? 0)) return null;
   const hadRecords = (log?.logStartOffset ?? log?.highWatermark.first?.value ?? offset) < offset;
-  const shownBy = lowest?.origin ?? session.latest;
-  const hasWaited = elapsed(origin.last, shownBy.first) >= SHARE_START_MILLIS;
+  const shownBy = lowest?.request ?? session.latest;
+  const hasWaited = elapsed(request.last, shownBy.first) >= SHARE_START_MILLIS;
   if (reset === null && !hasWaited && !(hadRecords && lowest !== null)) return null;
   const isExact = lowest !== null && (isNew || offset === end);
-  return { origin, group, topic, partition, shownBy, offset, isExact, hadRecords, isLatest: reset !== null, isCertain: isNew };
+  return { request, group, topic, partition, shownBy, offset, isExact, hadRecords, isLatest: reset !== null, isCertain: isNew };
 }
 
 function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
   const [{ group, topic }] = starts;
-  const origins = starts.map(({ origin }) => origin);
+  const requests = starts.map(({ request }) => request);
   const hasOneOffset = starts.every(({ offset, isExact }) => isExact && offset === starts[0].offset);
   const where = hasOneOffset ? message`offset ${starts[0].offset}, the end of the log` : message`the end of the log`;
   const skipped = sumOf(starts, ({ offset, partition }) => offset - (partition.log?.logStartOffset ?? 0));
@@ -124,7 +124,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
   const isCertain = isLatest || starts.every((each) => each.isCertain);
   const did = !isCertain ? 'was not seen to read the earlier records' : hadRecords ? 'skipped the existing records' : 'began at the end';
   const records = message`up to ${say.counted(skipped, 'earlier record')}${starts.length > 1 ? ' in total' : ''}`;
-  return findingFrom(origins, {
+  return findingFrom(requests, {
     title: message`share ${say.group(group)} ${did} of ${say.topic(topic)}`,
     text: [
       message`share ${say.group(group)} was new in ${say.partitions(starts.map(({ partition }) => partition))}`,
@@ -137,6 +137,6 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
     about: { groups: [group], topics: [topic], configKeys: [RESET_KEY] },
     resource: topic,
     last: spanOf(starts.map(({ shownBy }) => shownBy)).last,
-    evidence: { view: 'trace', clients: origins.map(({ client }) => client) },
+    evidence: { view: 'trace', clients: requests.map(({ client }) => client) },
   });
 }

@@ -53,7 +53,7 @@ function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding
   return findingFrom([committer], {
     title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
     text: [
-      message`${fullNames([{ origin: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
+      message`${fullNames([{ request: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((lag) => lag.partition))}`,
       rereads > 0 && message`the client fetched the last record again at the start of ${say.counted(rereads, 'connection')}`,
     ],
@@ -107,6 +107,6 @@ function countLastingCommits(model: Model, lag: CommittedOffset): number {
 function countRereads(model: Model, lag: CommittedOffset): number {
   const { committed, committer } = lag;
   return positionsOfGroup(model, lag).filter(
-    ({ firstOffset, origin }) => firstOffset === committed.value && secondsAt(origin.last) < secondsAt(committer?.first),
+    ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.last) < secondsAt(committer?.first),
   ).length;
 }

@@ -1,9 +1,9 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
@@ -90,20 +90,20 @@ function delayOf(stall: CommitStall): number | null {
 
 /** By client, the Fetch requests that it gave up by closing the connection, although they allowed the broker to wait longer. */
 const abandonedFetches = derived((model) => {
-  const abandoned = model.connections.unanswered.all().flatMap(({ origin, allowedWait: { allowedMillis } }) => {
-    const connection = origin.apiKey === FETCH ? connectionOf(model, origin) : undefined;
-    if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(model, origin, connection.ended)) return [];
-    const millis = elapsed(origin.first, connection.ended);
-    return millis > USUAL_WAIT_MILLIS && millis < allowedMillis && Number.isFinite(allowedMillis) ? { origin, millis, allowedMillis } : [];
+  const abandoned = model.connections.unanswered.all().flatMap(({ request, allowedWait: { allowedMillis } }) => {
+    const connection = request.apiKey === FETCH ? connectionOf(model, request) : undefined;
+    if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(model, request, connection.ended)) return [];
+    const millis = elapsed(request.first, connection.ended);
+    return millis > USUAL_WAIT_MILLIS && millis < allowedMillis && Number.isFinite(allowedMillis) ? { request, millis, allowedMillis } : [];
   });
-  return indexed(abandoned, ({ origin }) => origin.client);
+  return indexed(abandoned, ({ request }) => request.client);
 });
 
 /** A Fetch that the consumer gave up during a stall in which it got no records. */
 function abandonedFetchOf(model: Model, { state, owner, committedOffset, isFetching, from, to }: CommitStall) {
   const client = (owner?.latest ?? committedOffset.committer)?.client;
   const own = client && state === 'present' && !isFetching ? abandonedFetches(model).get(client) : undefined;
-  return own?.find(({ origin, millis }) => secondsAt(origin.first) + millis / 1000 > from && secondsAt(origin.first) < to);
+  return own?.find(({ request, millis }) => secondsAt(request.first) + millis / 1000 > from && secondsAt(request.first) < to);
 }
 
 /**
@@ -121,9 +121,9 @@ function isBetweenRuns(model: Model, stall: CommitStall): boolean {
  * Whether the consumer may be a batch job, which exits once it has read all records. A service keeps running after that, and a hung
  * consumer exits long after its last commit.
  */
-function mayBeJob(model: Model, { committedOffset, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
+function mayBeJob(model: Model, { committedOffset, from }: CommitStall, owner: Member | null, committer: RequestInfo | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
-  const since = Math.max(knownSince(committedOffset) ?? 0, secondsAt(owner?.origin.first));
+  const since = Math.max(knownSince(committedOffset) ?? 0, secondsAt(owner?.request.first));
   const drainedAt = Math.max(since, committedOffset.committed.roseAboveAt((committedOffset.log?.highWatermark.at(since) ?? 0) - 1) ?? 0);
   const hasJustStarted = owner !== null && membersOf(model, groupOfMember(model, owner))[0]?.isNew === true;
   const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
@@ -154,11 +154,13 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => each.partition));
   const byTopic = indexed(partitions, ({ topic }) => topic);
   const topics = [...byTopic.keys()];
-  const origins = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.latest ?? []);
+  const requests = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.latest ?? []);
   const members = membersConcerned(model, stalls);
   const records = sumOf(stalls, (each) => each.records);
   const proof =
-    stall.state === 'resumed' ? (committedOffset.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? committedOffset.committed.seen);
+    stall.state === 'resumed'
+      ? (committedOffset.pause?.endedBy.first ?? null)
+      : (latestRequest(requests) ?? committedOffset.committed.seen);
   const delay = delayOf(stall);
   const abandoned = abandonedFetchOf(model, stall);
   const hasShorter = stalls.some((each) => each.hasShorter || isMuchShorter(each, stall));
@@ -187,7 +189,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     ],
     probableCause: abandoned && message`its request timeout is shorter than its maximum fetch wait`,
     doubt: doubtOf(model, stall),
-    about: { groups: [group], topics, clients: [...origins, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
+    about: { groups: [group], topics, clients: [...requests, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
     count: records,
     first: instantAt(from),
     beganBy: instantAt(from + MIN_STALL_SECONDS / 2),
@@ -197,7 +199,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
     stalled: partitions,
     harm: harmOf(model, stalls, effect),
-    subjects: [group, ...origins.map(({ client }) => client), ...topics],
+    subjects: [group, ...requests.map(({ client }) => client), ...topics],
   };
 }
 
@@ -219,7 +221,7 @@ function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[]
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
   if (committedOffset.committer !== null || state === 'overtaken') return [];
   const committers = new Set((offsetsByGroup(model).get(group) ?? []).map(({ member }) => member));
-  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(model, member.latest, member.origin.last, null);
+  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(model, member.latest, member.request.last, null);
   return membersOf(model, group).filter((member) => member.assignment === null && neverCommits(member));
 }
 
@@ -242,11 +244,11 @@ function whatConsumerDid(
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
   if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;
   if (owner === null) return message`the last commit came from ${who}`;
-  if (owner.isNew && secondsAt(owner.origin.first) > from) return message`${memberName(model, owner)} joined the group during that time`;
+  if (owner.isNew && secondsAt(owner.request.first) > from) return message`${memberName(model, owner)} joined the group during that time`;
   const hasStayed = members.every((member) => isMemberThroughout(member, from, to));
   return hasStayed ? message`${who} stayed in the group${isFetching ? ' and was still fetching' : ''}` : null;
 }
 
-function isMemberThroughout({ isNew, origin, latest, end, sessionTimeoutMillis }: Member, from: number, to: number): boolean {
-  return end === null && !(isNew && secondsAt(origin.first) > from) && to - secondsAt(latest.last) <= sessionTimeoutMillis / 1000;
+function isMemberThroughout({ isNew, request, latest, end, sessionTimeoutMillis }: Member, from: number, to: number): boolean {
+  return end === null && !(isNew && secondsAt(request.first) > from) && to - secondsAt(latest.last) <= sessionTimeoutMillis / 1000;
 }

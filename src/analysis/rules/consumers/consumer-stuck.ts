@@ -1,8 +1,8 @@
 import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed, inOrder, isAfter, type Span, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, inOrder, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
@@ -60,7 +60,7 @@ export const consumerStuck: Rule = {
   causedBy: ['group-unsettled'],
   *find(model) {
     const all = [...seekingBack(model), ...restarting(model)].filter(({ first, last }) => elapsed(first, last) >= MIN_MILLIS);
-    const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.origin.client.serial, position.topic, isOver];
+    const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.request.client.serial, position.topic, isOver];
     const restarts = indexed(all.filter(isRestarting), ({ group }) => group);
     const suspects = new Map(Array.from(restarts, ([group, same]) => [group, restartSuspects(model, same)]));
     for (const same of grouped(all, keyOf)) yield describe(model, same, isRestarting(same[0]) ? suspects.get(same[0].group) : undefined);
@@ -86,14 +86,14 @@ function* seekingBack(model: Model): Generator<Stuck> {
     const { position, offset } = same.at(-1) ?? same[0];
     const { first, last } = spanOf(same);
     const pause = longestPause({ first, last, count });
-    const isOwn = (other: FetchPosition) => other === position || isAfter(other.origin.first, last);
+    const isOwn = (other: FetchPosition) => other === position || isAfter(other.request.first, last);
     const hasReadOn = positionsOfConsumer(model, position).some(
       (other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause,
     );
     const lags = lagsOfConsumer(model, position);
     const lag = lags.length === 1 ? lags[0] : committedAt(lags, offset, last);
     const group = lag?.group ?? position.group;
-    const isReload = model.fetchers.timesListed(position.origin.client, position.partition.index, offset) >= count / 3;
+    const isReload = model.fetchers.timesListed(position.request.client, position.partition.index, offset) >= count / 3;
     if (isReload && !isRebalancing(model, group, count)) continue;
     const commit = lag?.committed.last;
     const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
@@ -134,16 +134,16 @@ function* restarting(model: Model): Generator<Stuck> {
   const repeated = [...indexed(served, ({ topic }) => topic).values()]
     .flatMap((same) => (same.length < MIN_STARTS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
     .filter(({ length }) => length >= MIN_STARTS);
-  const lagOf = (position: FetchPosition) => committedAt(lagsOfConsumer(model, position), position.firstOffset, position.origin.last);
+  const lagOf = (position: FetchPosition) => committedAt(lagsOfConsumer(model, position), position.firstOffset, position.request.last);
   for (const [lag, same] of repeated.flatMap((alike) => [...indexed(alike, lagOf)])) {
     if (lag === undefined) continue;
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
-    const span = spanOf(same.map(({ origin }) => origin.last));
+    const span = spanOf(same.map(({ request }) => request.last));
     if (same.length < MIN_STARTS || (same.length < MIN_READS && !hasOthersAdvanced(model, lag, span))) continue;
     // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
-      lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
+      lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).request.last);
     if (position.deliveredTo - nextRecord(lag.log?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
     yield { offset, count: same.length, ...span, position, group: lag.group, isRestart: true, isOver: lag.committed.value !== offset };
   }
@@ -202,8 +202,8 @@ function harmOf({ first, last, isOver }: Stuck): Harm | null {
 function describe(model: Model, same: NonEmpty<Stuck>, suspects?: ReadonlyMap<Partition, number>): Finding {
   const [stuck] = same;
   const { position, offset, count, first, last, isRestart, isOver } = stuck;
-  const { origin, topic } = position;
-  const consumer = { origin, group: stuck.group };
+  const { request, topic } = position;
+  const consumer = { request, group: stuck.group };
   const about = { ...aboutConsumers([consumer]), topics: [topic] };
   const places = [
     ...new Map(same.map((each) => [each.position.partition, { partition: each.position.partition, offset: each.offset }])).values(),
@@ -217,7 +217,7 @@ function describe(model: Model, same: NonEmpty<Stuck>, suspects?: ReadonlyMap<Pa
   const selection = isRestart ? { resource: topic } : { clients: about.clients };
   const isStuck = message`${isPast ? 'was' : 'is'} stuck`;
   const reads = message`${isRestart ? 'the group went back to' : 'the client fetched'} ${places.length === 1 ? 'that offset' : 'those offsets'} ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
-  return findingFrom([origin], {
+  return findingFrom([request], {
     title: message`${shortName(consumer)} ${isStuck} ${whereStuck(places)}`,
     text: [
       message`${fullNames([consumer])} ${isStuck} at ${offsetsInPartitions(places)}`,
@@ -239,7 +239,7 @@ function describe(model: Model, same: NonEmpty<Stuck>, suspects?: ReadonlyMap<Pa
         : { view: 'lines', apis: [FETCH], ...selection },
     stalled: isOver ? [] : places.map(({ partition }) => partition),
     harm: harmOf(stuck),
-    subjects: [origin.client, ...about.groups],
+    subjects: [request.client, ...about.groups],
   });
 }
 
@@ -269,14 +269,14 @@ function describeBlocks(blocks: NonEmpty<CommitBlock>): Finding {
   const block = blocks.find((each) => doubtAbout(each) === null) ?? blocks[0];
   const { committedOffset, offset, position, advanced, survivedRestart, isFetching } = block;
   const { group, topic, partition } = committedOffset;
-  const consumer = { origin: position.origin, group };
+  const consumer = { request: position.request, group };
   const about = { ...aboutConsumers([consumer]), topics: unique([committedOffset, ...advanced], (each) => each.topic) };
   const places = blocks.map((each) => ({ partition: each.committedOffset.partition, offset: each.offset }));
   const millis = lengthOf(block) * 1000;
   const doubt = doubtAbout(block);
   const isCaptured = position.deliveredFrom <= offset;
   const title = message`${say.group(group)} is stuck ${whereStuck(places)}`;
-  return findingFrom([position.origin], {
+  return findingFrom([position.request], {
     title,
     text: [
       message`${fullNames([consumer])} commits nothing beyond ${offsetsInPartitions(places)}`,
@@ -301,6 +301,6 @@ function describeBlocks(blocks: NonEmpty<CommitBlock>): Finding {
       : { view: 'lines', apis: commitApis, resource: group },
     stalled: places.map((each) => each.partition),
     harm: doubt === null ? { kind: 'blocked', clients: 1, millis, effect: title } : null,
-    subjects: [position.origin.client, group],
+    subjects: [position.request.client, group],
   });
 }

@@ -1,7 +1,7 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { compareTimes } from '../../../origin/instants.ts';
 import { sizeOf } from '../../../protocol/decode/shares.ts';
+import { compareTimes } from '../../../request/instants.ts';
 import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -37,7 +37,7 @@ export const deliveryLimitReached: Rule = {
   *find(model) {
     const all = sharePartitionsOf(model)
       .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(model, share, acquisition) ?? []))
-      .sort((one, other) => compareTimes(one.acquisition.origin.first, other.acquisition.origin.first));
+      .sort((one, other) => compareTimes(one.acquisition.request.first, other.acquisition.request.first));
     for (const same of grouped(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
       yield describe(same);
   },
@@ -79,7 +79,7 @@ function outcomeOf(acquisition: Acquisition): Discarded['outcome'] {
   return session.isClosed ? 'closed' : state;
 }
 
-function defaultLimit({ configs }: Model, { origin: { server, first } }: Acquisition): number {
+function defaultLimit({ configs }: Model, { request: { server, first } }: Acquisition): number {
   const broker = configs.ofBrokerAt(server);
   return Number((broker && configs.valueAt(broker, `group.${LIMIT_KEY}`, first, server))?.value ?? DEFAULT_LIMIT);
 }
@@ -92,8 +92,8 @@ function describe(all: NonEmpty<Discarded>): Finding {
   const counts = unique(all, ({ acquisition }) => acquisition.deliveryCount);
   const times = counts.length === 1 ? say.times(first.acquisition.deliveryCount) : message`up to ${say.times(Math.max(...counts))}`;
   const expired = all.filter(({ outcome }) => outcome === 'expired');
-  const origins = all.flatMap(({ acquisition }) => [acquisition.origin, acquisition.latest]);
-  return findingFrom(origins, {
+  const requests = all.flatMap(({ acquisition }) => [acquisition.request, acquisition.latest]);
+  return findingFrom(requests, {
     title: message`${say.counted(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [
       message`in ${say.topic(topic)}, ${say.listed(all.map(({ share, acquisition }) => offsetsIn(share, acquisition)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
@@ -113,7 +113,7 @@ function describe(all: NonEmpty<Discarded>): Finding {
 }
 
 function outcomeText({ acquisition, outcome }: Discarded, isOne: boolean): Message {
-  const client = say.client(acquisition.origin.client);
+  const client = say.client(acquisition.request.client);
   if (outcome === 'released') return message`${client} released ${isOne ? 'it' : 'them'}`;
   if (outcome === 'closed') return message`${client} ended its share session without acknowledging ${isOne ? 'it' : 'them'}`;
   return outcome === 'expired' ? message`the lock of ${client} expired` : message`the capture shows no acknowledgement by ${client}`;

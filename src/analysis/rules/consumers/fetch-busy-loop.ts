@@ -1,7 +1,7 @@
 import { grouped, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -24,7 +24,7 @@ export const fetchBusyLoop: Rule = {
   },
   *find(model) {
     const loops = model.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
-    const keyOf = (loop: Loop) => [clusterIdOf(model, loop.origin.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
+    const keyOf = (loop: Loop) => [clusterIdOf(model, loop.request.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
     for (const same of grouped(loops, keyOf)) {
       const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
       if (isLasting || faultySetting(same[0]) !== null) yield describe(same);
@@ -43,12 +43,12 @@ function faultySetting({ minBytes, maxWaitMs, isLibrdkafka }: Loop): Message | n
 }
 
 function describe(same: NonEmpty<Loop>): Finding {
-  const origins = same.map(({ origin }) => origin);
-  const clients = origins.map(({ client }) => client);
+  const requests = same.map(({ request }) => request);
+  const clients = requests.map(({ client }) => client);
   const count = sumOf(same, (loop) => loop.count);
   const { first, last } = spanOf(same);
   const setting = faultySetting(same[0]);
-  return findingFrom(origins, {
+  return findingFrom(requests, {
     title: message`${say.clientOrCount(clients)} sent ${say.counted(count, 'Fetch request')} in a busy loop`,
     text: [
       message`${say.clients(clients)} fetched in a busy loop and got ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,

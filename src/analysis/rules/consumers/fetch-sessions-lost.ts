@@ -1,8 +1,8 @@
 import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -36,21 +36,21 @@ export const fetchSessionsLost: Rule = {
   *find(model) {
     for (const [broker, fetchers] of fetchersByBroker(model)) {
       for (const [kind, errorCode] of errorsByKind) {
-        const losses = fetchers.flatMap(({ [kind]: lost, latest: { origin } }) =>
-          lost && lost.count >= MIN_LOSSES ? { ...lost, origin } : [],
+        const losses = fetchers.flatMap(({ [kind]: lost, latest: { request } }) =>
+          lost && lost.count >= MIN_LOSSES ? { ...lost, request } : [],
         );
         const [first] = losses;
         if (first === undefined) continue;
         const isEviction = kind === 'sessionsEvicted';
         const leaking = isEviction ? leakingAmong(fetchers) : [];
-        const origins = losses.map(({ origin }) => origin);
-        const clients = origins.map(({ client }) => client);
-        const servers = origins.map(({ server }) => server);
+        const requests = losses.map(({ request }) => request);
+        const clients = requests.map(({ client }) => client);
+        const servers = requests.map(({ server }) => server);
         const count = sumOf(losses, (each) => each.count);
-        yield findingFrom(origins, {
+        yield findingFrom(requests, {
           title: message`${say.clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
           text: [
-            message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(model, first.origin.server)}, and lost a fetch session each time`,
+            message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(model, first.request.server)}, and lost a fetch session each time`,
             !isEviction && message`the requests did not have the session epoch that the broker expected`,
           ],
           probableCause: isEviction && evictionCause(leaking),
@@ -65,7 +65,7 @@ export const fetchSessionsLost: Rule = {
   },
 };
 
-const clientOf = ({ latest }: Fetcher) => latest.origin.client;
+const clientOf = ({ latest }: Fetcher) => latest.request.client;
 const countOpened = (fetchers: readonly Fetcher[]) => sumOf(fetchers, ({ sessionsAdded }) => sessionsAdded);
 
 /** The connections of clients that leak sessions. A session is evicted only when a new one is created (`FetchSessionCacheShard.tryEvict`). */

@@ -1,7 +1,7 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { isAfter } from '../../../origin/instants.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { isAfter } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
@@ -42,7 +42,7 @@ export const fetchingStopped: Rule = {
   causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
   *find(model) {
     const stops = positionsOf(model).flatMap((position) => stopOf(model, position) ?? []);
-    for (const same of grouped(stops, ({ position }) => [position.origin.client.serial, position.topic])) {
+    for (const same of grouped(stops, ({ position }) => [position.request.client.serial, position.topic])) {
       if (sumOf(same, ({ records }) => records) >= MIN_RECORDS && !isOwnChangelog(same[0].position) && !skipsOwnRecords(model, same))
         yield describe(same);
     }
@@ -55,7 +55,7 @@ function wasKeepingUp({ catchUps }: FetchPosition): boolean {
 }
 
 function stopOf(model: Model, position: FetchPosition): Stop | null {
-  const { origin, partition, deliveredTo, longestPauseMillis } = position;
+  const { request, partition, deliveredTo, longestPauseMillis } = position;
   const lastRead = position.behind?.seen;
   const allowedSeconds = Math.max(wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
   if (!lastRead || secondsAt(model.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
@@ -63,10 +63,10 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
 
   const end = partition.log?.highWatermark;
   if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
-  const closed = connectionOf(model, origin)?.ended ?? null;
+  const closed = connectionOf(model, request)?.ended ?? null;
   const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
   const from = Math.max(secondsAt(lastRead), end.roseAboveAt(Math.max(deliveredTo, position.offset)) ?? to);
-  if (to - from < allowedSeconds || !wouldShow(model, origin, lastRead, closed) || !grewAt(position, from, to)) return null;
+  if (to - from < allowedSeconds || !wouldShow(model, request, lastRead, closed) || !grewAt(position, from, to)) return null;
   if (awaitsResponse(model, position, (from + to) / 2)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
@@ -79,9 +79,9 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
  * Kafka Streams end its name alike, and Streams restores with a client of its own (`ProcessorStateManager.storeChangelogTopic`,
  * `ClientUtils`).
  */
-function isOwnChangelog({ origin: { client }, topic: { likely } }: FetchPosition): boolean {
+function isOwnChangelog({ request: { client }, topic: { likely } }: FetchPosition): boolean {
   const isChangelog = likely.name.endsWith('-changelog') || Boolean(client.id?.endsWith('-restore-consumer'));
-  return isChangelog && likely.flows.some(({ role, origin }) => role === 'producer' && origin.client.host === client.host);
+  return isChangelog && likely.flows.some(({ role, request }) => role === 'producer' && request.client.host === client.host);
 }
 
 /**
@@ -89,22 +89,23 @@ function isOwnChangelog({ origin: { client }, topic: { likely } }: FetchPosition
  * alone would not show this, since separate processes may share it.
  */
 function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
-  const { origin, topic } = stops[0].position;
-  const flows = flowsByClient(model).get(origin.client) ?? [];
+  const { request, topic } = stops[0].position;
+  const flows = flowsByClient(model).get(request.client) ?? [];
   const written = sumOf(flows, (flow) => (flow.role === 'producer' && flow.topic === topic ? flow.records : 0));
   const middle = maxOf(stops, ({ from, to }) => (from + to) / 2);
   return (
     written >= sumOf(stops, ({ records }) => records) &&
-    flows.some((flow) => flow.role === 'consumer' && flow.topic !== topic && secondsAt(flow.origin.last) > middle)
+    flows.some((flow) => flow.role === 'consumer' && flow.topic !== topic && secondsAt(flow.request.last) > middle)
   );
 }
 
-const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ origin }) => origin.endpoint));
+const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ request }) => request.endpoint));
 
 /** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
-function awaitsResponse(model: Model, { origin: { endpoint, server, first } }: FetchPosition, time: number): boolean {
+function awaitsResponse(model: Model, { request: { endpoint, server, first } }: FetchPosition, time: number): boolean {
   return (unansweredByEndpoint(model).get(endpoint) ?? []).some(
-    ({ origin }) => origin.apiKey === FETCH && origin.server === server && isAfter(origin.first, first) && secondsAt(origin.first) < time,
+    ({ request }) =>
+      request.apiKey === FETCH && request.server === server && isAfter(request.first, first) && secondsAt(request.first) < time,
   );
 }
 
@@ -117,11 +118,11 @@ function mayBeReassigned(model: Model, { group, partition }: FetchPosition, sinc
 function describe(stops: NonEmpty<Stop>): Finding {
   const [{ position }] = stops;
   const [from, to] = [stops.reduce((earliest, stop) => Math.min(earliest, stop.from), Infinity), maxOf(stops, (stop) => stop.to)];
-  const { client } = position.origin;
+  const { client } = position.request;
   const { topic } = position;
   const partitions = stops.map((stop) => stop.position.partition);
   const records = sumOf(stops, (stop) => stop.records);
-  return findingFrom([position.origin], {
+  return findingFrom([position.request], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,

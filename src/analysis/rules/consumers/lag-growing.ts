@@ -1,10 +1,10 @@
 import { grouped, groupedWithin, indexed, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
-import type { Origin } from '../../../origin/origin.ts';
-import { Server } from '../../../origin/server.ts';
-import { RECOVERY_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { Server } from '../../../request/server.ts';
+import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import type { Group } from '../../entities/groups.ts';
 import { committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
@@ -37,7 +37,7 @@ const POLL_APIS = apiKeysOf('Fetch', 'OffsetCommit');
 
 /** The lag of one group, or of one consumer, in one topic. */
 interface TopicLag {
-  readonly origins: NonEmpty<Origin>;
+  readonly requests: NonEmpty<RequestInfo>;
   readonly group: Group | null;
   readonly topic: Topic;
   readonly partitions: readonly PartitionLag[];
@@ -143,7 +143,7 @@ function* byCommits(model: Model): Generator<TopicLag> {
     ({ topic }) => topic,
     ({ group }) => group.serial,
   )) {
-    const [origin, ...others] = same.flatMap(({ committer }) => committer ?? []);
+    const [request, ...others] = same.flatMap(({ committer }) => committer ?? []);
     const partitions = same.map((lag) => {
       const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
       const since = knownSince(lag) ?? 0;
@@ -151,7 +151,7 @@ function* byCommits(model: Model): Generator<TopicLag> {
       const at = (time: number) => lagAt(lag, time);
       return { log: lag.log, lag: known.map((time) => ({ time, value: at(time) })), since, at };
     });
-    if (origin !== undefined) yield { origins: [origin, ...others], group: same[0].group, topic: same[0].topic, partitions };
+    if (request !== undefined) yield { requests: [request, ...others], group: same[0].group, topic: same[0].topic, partitions };
   }
 }
 
@@ -164,17 +164,17 @@ function* byFetches(model: Model): Generator<TopicLag> {
   const byClientId = groupedWithin(
     positions,
     ({ topic }) => topic.likely,
-    ({ origin }) => origin.client.serial,
+    ({ request }) => request.client.serial,
   );
   for (const same of [...byClientId].flatMap(byProcess)) {
-    const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
+    const { first, last } = spanOf(same.map(({ request, behind }) => ({ first: request.first, last: behind?.seen ?? request.last })));
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfConsumer(model, position).some(({ commits }) => commits > 0))) continue;
     // A consumer has another position in a partition after each change of its leader.
     const partitions = grouped(same, ({ partition }) => partition).map(lagOfConsumer);
     // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
     if (partitions.some(({ lag }) => riseOf(lag) !== null))
-      yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
+      yield { requests: [same[0].request], group: null, topic: same[0].topic, partitions };
   }
 }
 
@@ -194,16 +194,18 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
 }
 
 /** The lag at each response with records. It was 0 before, if the first response had none. */
-function lagAtFetches({ origin, behind }: FetchPosition): Point[] {
-  const [points, time] = [behind?.points() ?? [], secondsOf(origin.last)];
+function lagAtFetches({ request, behind }: FetchPosition): Point[] {
+  const [points, time] = [behind?.points() ?? [], secondsOf(request.last)];
   return time < (points[0]?.time ?? time) ? [{ time, value: 0 }, ...points] : points;
 }
 
 /** Splits positions by process. Connections that read the same partition at the same time are processes that share a client id. */
 function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[] {
   const overlap = (same: readonly FetchPosition[]) =>
-    same.some(({ behind }, at) => elapsed(same[at + 1]?.origin.first ?? null, behind?.seen ?? null) > 0);
-  return grouped(positions, ({ partition }) => partition).some(overlap) ? grouped(positions, ({ origin }) => origin.endpoint) : [positions];
+    same.some(({ behind }, at) => elapsed(same[at + 1]?.request.first ?? null, behind?.seen ?? null) > 0);
+  return grouped(positions, ({ partition }) => partition).some(overlap)
+    ? grouped(positions, ({ request }) => request.endpoint)
+    : [positions];
 }
 
 /** The partition that accounts for most of the growth, if there is one. */
@@ -216,8 +218,8 @@ const slowPolls = derived((model) =>
   indexed(
     [...waitsByCause(model)]
       .flatMap(([cause, all]) => (cause instanceof Server ? all : []))
-      .filter(({ outcome, origin }) => outcome === 'late' && POLL_APIS.has(origin.apiKey)),
-    ({ origin }) => origin.client,
+      .filter(({ outcome, request }) => outcome === 'late' && POLL_APIS.has(request.apiKey)),
+    ({ request }) => request.client,
   ),
 );
 
@@ -225,27 +227,27 @@ const slowPolls = derived((model) =>
  * The longest delay of a response to these consumers around the peak, if it can account for the growth; otherwise null. Records that are
  * written while a response is late add to the lag, however fast the consumer is.
  */
-function delayBehind(model: Model, origins: readonly Origin[], { from, peak, produced }: Growth): number | null {
-  const recent = [...new Set(origins.map(({ client }) => client))]
+function delayBehind(model: Model, requests: readonly RequestInfo[], { from, peak, produced }: Growth): number | null {
+  const recent = [...new Set(requests.map(({ client }) => client))]
     .flatMap((client) => slowPolls(model).get(client) ?? [])
-    .filter(({ origin }) => Math.abs(secondsOf(origin.last) - peak.time) * 1000 <= RECOVERY_MILLIS);
+    .filter(({ request }) => Math.abs(secondsOf(request.last) - peak.time) * 1000 <= RECOVERY_MILLIS);
   const millis = maxOf(recent, (wait) => wait.millis);
   const growthMillis = ((peak.value - from.value) / produced) * (peak.time - from.time) * 1000;
   return growthMillis <= BUFFERED_POLLS * millis ? millis : null;
 }
 
-function describe(model: Model, { origins, topic, group }: TopicLag, growth: Growth): Finding {
+function describe(model: Model, { requests, topic, group }: TopicLag, growth: Growth): Finding {
   const partitionCount = topic.partitionCount ?? 0;
-  const [origin] = origins;
+  const [request] = requests;
   const { partitions, from, peak, end, latest, produced } = growth;
   const isRecovering = latest.value < (from.value + peak.value) / 2;
   const groups = group === null ? [] : [group];
-  const clients = origins.map(({ client }) => client);
+  const clients = requests.map(({ client }) => client);
   const dominant = dominantPartition(growth);
   const millis = (peak.time - from.time) * 1000;
-  const delay = isRecovering ? null : delayBehind(model, origins, growth);
+  const delay = isRecovering ? null : delayBehind(model, requests, growth);
 
-  const who = shortName({ origin, group });
+  const who = shortName({ request, group });
   const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
   // The tables show the lag at the start and end of the capture, which also includes the records written since the last commit.
   const measured = group === null ? '' : ', measured at its commits';
@@ -268,13 +270,13 @@ function describe(model: Model, { origins, topic, group }: TopicLag, growth: Gro
     count: peak.value,
     first: instantAt(from.time),
     last: instantAt((end ?? latest).time),
-    ...(group === null ? { ...sentBy(origin), ...aboutResource(topic) } : aboutResource(group)),
-    proof: latestRequest(origins),
+    ...(group === null ? { ...sentBy(request), ...aboutResource(topic) } : aboutResource(group)),
+    proof: latestRequest(requests),
     evidence:
       group === null
         ? { view: 'lines', apis: [FETCH], clients }
         : { view: 'traffic', rows: 'lag', resource: group, asOf: isRecovering ? instantAt(peak.time) : null },
-    harm: isRecovering || delay !== null ? null : { kind: 'blocked', clients: countClients(origins), millis, effect: title },
+    harm: isRecovering || delay !== null ? null : { kind: 'blocked', clients: countClients(requests), millis, effect: title },
     subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [dominant]), topic],
   };
 }

@@ -1,6 +1,6 @@
 import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { compareTimes, spanOf } from '../../../origin/instants.ts';
+import { compareTimes, spanOf } from '../../../request/instants.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
@@ -32,7 +32,7 @@ export const lockExpired: Rule = {
   *find(model) {
     const all = sharePartitionsOf(model)
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
-      .sort((one, other) => compareTimes(one.first.origin.first, other.first.origin.first));
+      .sort((one, other) => compareTimes(one.first.request.first, other.first.request.first));
     const lateErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = indexed(lateErrors, ({ topic }) => topic);
     for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial]))
@@ -47,8 +47,8 @@ function describe(
 ): Finding {
   const [{ first, share }] = expiries;
   const { group, topic } = share;
-  const origins = expiries.map((each) => each.first.origin);
-  const clients = unique(origins, ({ client }) => client);
+  const requests = expiries.map((each) => each.first.request);
+  const clients = unique(requests, ({ client }) => client);
   const records = sumOf(expiries, (each) => each.records);
   const again = sumOf(expiries, (each) => each.deliveredAgain);
   const refused = sumOf(expiries, (each) => each.refused);
@@ -56,8 +56,8 @@ function describe(
   const { refusedRenewal } = first;
   const mayRenew = refusedRenewal && groupConfigAt(model, share, RENEW_KEY, refusedRenewal.first);
   const isDisabled = message`${say.configKey(RENEW_KEY)} is false for the group`;
-  const ownErrors = errors.filter(({ origin }) => (refused > 0 || refusedRenewal !== null) && clients.includes(origin.client));
-  return findingFrom(origins, {
+  const ownErrors = errors.filter(({ request }) => (refused > 0 || refusedRenewal !== null) && clients.includes(request.client));
+  return findingFrom(requests, {
     title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
     text: [
       message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${upTo}${say.counted(records, 'record')} of ${say.topic(topic)} before the lock expired`,

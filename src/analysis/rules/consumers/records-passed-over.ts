@@ -1,9 +1,9 @@
 import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../../protocol/schema/error-codes.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
 import { type Finding, findingFrom, type Rule, type Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -44,7 +44,7 @@ export const recordsPassedOver: Rule = {
   *find(model) {
     const all = positionsOf(model).flatMap((position) => jumpOf(model, position) ?? []);
     const distinct = grouped(all, (jump) => [consumerKey(jump), jump.from]).map(([jump]) => jump);
-    const keyOf = ({ origin: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
+    const keyOf = ({ request: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
     for (const jumps of grouped(distinct, keyOf)) yield describe(jumps);
   },
 };
@@ -53,38 +53,38 @@ export const recordsPassedOver: Rule = {
 function jumpOf(model: Model, position: FetchPosition): Jump | null {
   const { reset, topic, partition, group } = position;
   if (reset === null) return null;
-  const { origin, from } = reset;
-  const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.origin.first, origin.last);
+  const { request, from } = reset;
+  const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.request.first, request.last);
   const to = reset.to >= 0 ? reset.to : (positionsOfConsumer(model, position).find(isNext)?.firstOffset ?? -1);
   const { log } = partition;
   const logStart = reset.logStart >= 0 ? reset.logStart : (log?.logStartOffset ?? -1);
-  const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(origin.last)) ?? -1);
+  const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(request.last)) ?? -1);
   if (to < 0 ? isInLog : to === from) return null;
-  const logEnd = log?.highWatermark.at(secondsOf(origin.last)) ?? log?.highWatermark.first?.value ?? -1;
+  const logEnd = log?.highWatermark.at(secondsOf(request.last)) ?? log?.highWatermark.first?.value ?? -1;
   // A high watermark from long before proves nothing, because the log may have grown since.
-  const isEndKnown = elapsed(log?.highWatermark.seen ?? null, origin.first) < PROPAGATION_MILLIS;
+  const isEndKnown = elapsed(log?.highWatermark.seen ?? null, request.first) < PROPAGATION_MILLIS;
   const unmoved = isEndKnown && from > Math.max(logEnd, logStart) ? 'beyond' : 'unknown';
   return { ...reset, topic, partition, group, to, logStart, logEnd, kind: from < 0 || to < 0 ? unmoved : to > from ? 'forward' : 'back' };
 }
 
 function describe(jumps: NonEmpty<Jump>): Finding {
   const [jump] = jumps;
-  const { origin, topic } = jump;
+  const { request, topic } = jump;
   const where = say.partitions(jumps.map((each) => each.partition));
   const skipped = jump.kind === 'forward' ? sumOf(jumps, ({ from, to, skippedBefore }) => to - from + skippedBefore) : 0;
 
   // Offsets also count transaction markers and compacted records, so the sentence says "up to".
   const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
   const effect = message`${fullNames(jumps)} ${did} in ${where}`;
-  const origins = jumps.map((each) => each.origin);
-  return findingFrom(origins, {
+  const requests = jumps.map((each) => each.request);
+  return findingFrom(requests, {
     title: message`${shortName(jump)} ${did} of ${say.topic(topic)}`,
     text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
     probableCause: jumps.every(isToEnd) && message`the consumer has auto.offset.reset=latest`,
     about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
-    ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
+    ...spanOf(jumps.flatMap((each) => [each.request.last, each.last])),
     resource: topic,
-    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
+    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [request.client] },
     harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
     subjects: [topic.likely],
   });

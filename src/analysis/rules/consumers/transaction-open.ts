@@ -1,7 +1,7 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { type Writer, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
@@ -57,7 +57,7 @@ export const transactionOpen: Rule = {
 };
 
 const writersByNumberAndServer = derived((model) =>
-  indexed(writersOf(model), ({ partition, origin }) => `${partition.index} ${origin.server}`),
+  indexed(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
 );
 const writersByPartition = derived((model) => indexed(writersOf(model), ({ partition }) => partition));
 const writersById = derived((model) => indexed(writersOf(model), ({ transactionalId }) => transactionalId));
@@ -76,16 +76,16 @@ function* blockedIn(model: Model): Generator<Blocked> {
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
-function writerAt(model: Model, { partition, origin }: FetchPosition, offset: number): Writer | undefined {
+function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): Writer | undefined {
   const beganThere = ({ starts }: Writer) => starts.includes(offset);
-  const alike = writersByNumberAndServer(model).get(`${partition.index} ${origin.server}`) ?? [];
+  const alike = writersByNumberAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
   return writersByPartition(model).get(partition)?.find(beganThere) ?? guessByTopic(partition.topic, alike.filter(beganThere));
 }
 
 /** Null if the writers seem to have stopped, but the capture would not show their requests. */
 function haveStoppedWriting(model: Model, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
-  if (!writers.every(({ origin }) => elapsed(origin.last, until.last) >= MIN_MILLIS)) return false;
-  return writers.length > 0 && writers.every(({ origin }) => wouldShow(model, origin, origin.last, until.last)) ? true : null;
+  if (!writers.every(({ request }) => elapsed(request.last, until.last) >= MIN_MILLIS)) return false;
+  return writers.length > 0 && writers.every(({ request }) => wouldShow(model, request, request.last, until.last)) ? true : null;
 }
 
 /** Whether another transaction in the partition took about as long, so that this duration is normal. */
@@ -98,7 +98,7 @@ function harmOf(same: NonEmpty<Blocked>): Harm | null {
   const millis = waitMillis(wait);
   const isUnusual = isAbandoned ?? (!wait.isOver && wait.otherMillis > 0 && millis >= RESTART_SECONDS * 1000);
   if (isRegular(wait) || !(isUnusual || millis > CHECKPOINT_MILLIS)) return null;
-  return { kind: 'blocked', clients: countClients(same.map(({ position }) => position.origin)), millis };
+  return { kind: 'blocked', clients: countClients(same.map(({ position }) => position.request)), millis };
 }
 
 /** `same` are the consumers that one transaction blocks in one topic, with the longest wait first. */
@@ -109,10 +109,10 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
   const byPartition = indexed(same, (each) => each.position.partition);
   const records = sumOf([...byPartition.values()], ([longest]) => longest.wait.highWatermark - longest.wait.offset);
   const { clients: consumers, groups } = aboutConsumers(positions);
-  const clients = owner ? [owner.origin.client, ...consumers] : consumers;
+  const clients = owner ? [owner.request.client, ...consumers] : consumers;
   const isOwnerCertain = owner !== undefined && owner.topic === topic;
 
-  const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.origin.client)}`;
+  const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.request.client)}`;
   const duration = say.duration(waitMillis(wait));
   // A consumer that stops fetching the partition doesn't learn when the transaction ends.
   const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= MIN_MILLIS;
@@ -136,10 +136,10 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
     count: records,
     first: wait.first,
     last: wait.until.last,
-    ...(owner ? sentBy(owner.origin) : { server: position.origin.server }),
+    ...(owner ? sentBy(owner.request) : { server: position.request.server }),
     ...aboutResource(topic),
-    proof: owner && !isAfter(owner.origin.first, wait.first) ? owner.origin.first : null,
-    evidence: { view: 'lines', apis: owner ? apiKeysOf('Produce', 'EndTxn') : [FETCH], clients: [(owner ?? position).origin.client] },
+    proof: owner && !isAfter(owner.request.first, wait.first) ? owner.request.first : null,
+    evidence: { view: 'lines', apis: owner ? apiKeysOf('Produce', 'EndTxn') : [FETCH], clients: [(owner ?? position).request.client] },
     harm: harmOf(same),
     subjects: [...clients, ...groups],
   };

@@ -1,7 +1,7 @@
 import { indexed, sumOf, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
@@ -55,7 +55,7 @@ const blockingStatuses = new Map<string, Explanation>([
   ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],
 ]);
 
-const failuresByClient = derived((model) => indexed(failuresOf(model), ({ origin }) => origin.client));
+const failuresByClient = derived((model) => indexed(failuresOf(model), ({ request }) => request.client));
 
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',
@@ -126,7 +126,7 @@ function idleMembers(model: Model, membership: Membership): Finding | null {
   if (since === undefined || (topics.length === 0 && pattern === undefined)) return null;
   // The capture shows only those matches of a pattern that were assigned.
   const partitionCount = pattern === undefined ? sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN) : Number.NaN;
-  const memberCount = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
+  const memberCount = members.filter(({ request, latest }) => !isAfter(request.first, since) && isAfter(latest.last, since)).length;
   const allowedMillis = memberCount > partitionCount ? 0 : HANDOVER_MILLIS;
   const idle = empty.filter(({ assignment, latest }) => elapsed(assignment?.since ?? null, latest.last) > allowedMillis);
   const [member] = idle;
@@ -145,7 +145,7 @@ function idleMembers(model: Model, membership: Membership): Finding | null {
     count: idle.length,
     first: member.assignment?.since ?? null,
     last: member.latest.last,
-    ...sentBy(member.origin),
+    ...sentBy(member.request),
     // The JoinGroup has the subscription that led to the assignment.
     ...groupFields(membership),
     evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.first, page: group },

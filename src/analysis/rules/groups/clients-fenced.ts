@@ -1,7 +1,7 @@
 import { grouped, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
 import { fencingsOf } from '../../entities/groups.ts';
 import { type Finding, findingFrom, type Rule, sentBy } from '../../findings/rule.ts';
@@ -26,14 +26,14 @@ export const clientsFenced: Rule = {
     action: 'Give each instance an id of its own, or stop the duplicate.',
   },
   *find(model) {
-    const all = fencingsOf(model).filter(({ origin, rival }) => mayBeOneCluster(model, origin.server, rival.server));
-    for (const fencings of grouped(all, ({ group, id, origin }) => [group, id, clusterIdOf(model, origin.server)])) {
-      const [{ group, id, origin, takenAt, errorCode }] = fencings;
+    const all = fencingsOf(model).filter(({ request, rival }) => mayBeOneCluster(model, request.server, rival.server));
+    for (const fencings of grouped(all, ({ group, id, request }) => [group, id, clusterIdOf(model, request.server)])) {
+      const [{ group, id, request, takenAt, errorCode }] = fencings;
       const sharedId = group
         ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}`
         : message`transactional.id ${say.quoted(id)}`;
-      const fenced = unique(fencings, (each) => each.origin.client);
-      const clients = [...new Set(fencings.flatMap((each) => [each.origin.client, each.rival.client]))];
+      const fenced = unique(fencings, (each) => each.request.client);
+      const clients = [...new Set(fencings.flatMap((each) => [each.request.client, each.rival.client]))];
       const users = say.listed(clients.map(say.clientOnHost));
       const errors = unique(fencings, (each) => each.errorCode);
       const count = sumOf(fencings, (each) => each.count);
@@ -46,34 +46,34 @@ export const clientsFenced: Rule = {
         ],
         about: { groups: group ? [group] : [], clients, errors },
         count,
-        ...spanOf(fencings.flatMap((each) => [each.origin.last, each.last])),
-        ...sentBy(origin),
+        ...spanOf(fencings.flatMap((each) => [each.request.last, each.last])),
+        ...sentBy(request),
         evidence: { view: 'trace', clients, resource: group ?? undefined, since: errorCode === UNRELEASED_INSTANCE_ID ? null : takenAt },
         harm: { kind: 'failed', count },
         subjects: fenced,
       };
     }
     const repeats = [...model.exclusiveIds.repeatedCommits.values()];
-    for (const same of grouped(repeats, ({ origin }) => [origin.client.host, clusterIdOf(model, origin.server)]))
+    for (const same of grouped(repeats, ({ request }) => [request.client.host, clusterIdOf(model, request.server)]))
       yield describeRepeats(same);
   },
 };
 
 function describeRepeats(repeats: NonEmpty<RepeatedCommit>): Finding {
-  const [{ origin, transaction }] = repeats;
-  const origins = repeats.map((each) => each.origin);
-  const clients = unique(origins, ({ client }) => client);
+  const [{ request, transaction }] = repeats;
+  const requests = repeats.map((each) => each.request);
+  const clients = unique(requests, ({ client }) => client);
   const errors = unique(repeats, ({ errorCode }) => errorCode);
   const others = unique(repeats, (each) => each.transaction).length - 1;
-  const ago = say.duration(elapsed(transaction.ended, origin.first));
-  return findingFrom(origins, {
+  const ago = say.duration(elapsed(transaction.ended, request.first));
+  return findingFrom(requests, {
     title: message`${say.counted(repeats.length, 'repeated commit')} got ${say.listed(errors.map(say.error))}, but the records were already committed`,
     text: [
-      message`${say.clientOnHost(origin.client)} repeated the commit of transactional.id ${say.quoted(transaction.producer.transactionalId)} with an old producer epoch`,
+      message`${say.clientOnHost(request.client)} repeated the commit of transactional.id ${say.quoted(transaction.producer.transactionalId)} with an old producer epoch`,
       message`${say.client(transaction.client)} had committed that transaction ${ago} earlier`,
       others > 0 && message`the same happened to ${say.counted(others, 'other transaction')}`,
     ],
-    probableCause: transaction.client !== origin.client && message`a job was restored from a checkpoint or savepoint`,
+    probableCause: transaction.client !== request.client && message`a job was restored from a checkpoint or savepoint`,
     action: 'The refusal loses no records. If the application fails on it, check how its connector handles the error after a restore.',
     about: { clients: [...clients, transaction.client], errors },
     evidence: { view: 'lines', apis: apiKeysOf('EndTxn'), errors, clients },

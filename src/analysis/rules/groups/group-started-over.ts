@@ -1,6 +1,6 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter, type Span, spanOf } from '../../../origin/instants.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/memberships.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -30,7 +30,7 @@ export const groupStartedOver: Rule = {
       const { group, members } = membership;
       const rebalances = loops.length > 0 ? null : effectiveRebalances(membership);
       if (rebalances === null || rebalances.count < MANY_REBALANCES) continue;
-      const clients = members.map(({ origin }) => origin.client);
+      const clients = members.map(({ request }) => request.client);
       const changes = changesDuring(model, members, rebalances);
       const replaced = replacementText(changes, rebalances);
       const events = replaced ? [replaced] : changeTexts(changes);
@@ -60,7 +60,7 @@ interface Changes {
 function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): Changes {
   const isInTime = (member: Member, at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > member.sessionTimeoutMillis);
   return {
-    joined: members.filter(({ isNew, generation, origin }) => isNew && generation > 0 && !isAfter(origin.first, last)),
+    joined: members.filter(({ isNew, generation, request }) => isNew && generation > 0 && !isAfter(request.first, last)),
     gone: members.filter((member) => isGone(model, member) && isInTime(member, endOf(member).first)),
   };
 }
@@ -84,11 +84,11 @@ function replacementText({ joined, gone }: Changes, rebalances: CountedSpan): Me
   const added = joined.filter((member) => !old.has(member));
   if (Math.min(gone.length, added.length) < MIN_REPLACED || Math.abs(gone.length - added.length) > 1 || !gone.every(hasLeft)) return null;
   if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return null;
-  const [joins, leaves] = [spanOf(added.map(({ origin }) => origin.first)), spanOf(gone.map((member) => endOf(member).first))];
+  const [joins, leaves] = [spanOf(added.map(({ request }) => request.first)), spanOf(gone.map((member) => endOf(member).first))];
   const isInTurn = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
-  const hasNewOneLeft = gone.some(({ isNew, origin }) => isNew && isAfter(origin.first, leaves.first));
+  const hasNewOneLeft = gone.some(({ isNew, request }) => isNew && isAfter(request.first, leaves.first));
   // A consumer that polls too late leaves and joins again, on the connection that it already has.
   const endpoints = new Set(gone.map((member) => endOf(member).endpoint));
-  if (!isInTurn || hasNewOneLeft || added.some(({ origin }) => endpoints.has(origin.endpoint))) return null;
+  if (!isInTurn || hasNewOneLeft || added.some(({ request }) => endpoints.has(request.endpoint))) return null;
   return message`${say.number(added.length)} new members replaced ${say.number(gone.length)} old ones`;
 }

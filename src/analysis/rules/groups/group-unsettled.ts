@@ -1,8 +1,8 @@
 import { isNonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter, spanOf } from '../../../origin/instants.ts';
-import type { Client } from '../../../origin/origin.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { type CountedSpan, countedSpan, isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -74,7 +74,7 @@ function describeLoops(model: Model, membership: Membership, loops: readonly Loo
   const { span: rebalances, settled } = rebalancesIn(model, membership, loops) ?? {};
   if (loops[0] === undefined || !rebalances) return null;
   const rejoins = loops.flatMap((loop) => loop.rejoins);
-  const clients = rejoins.map(({ after }) => after.origin.client);
+  const clients = rejoins.map(({ after }) => after.request.client);
   const millis = elapsed(rebalances.first, rebalances.last);
   const effect = rebalanced(group, rebalances);
   const since = spanOf([rebalances.first, ...rejoins.map(({ before }) => endOf(before).first)]).first;
@@ -98,14 +98,14 @@ function describeLoops(model: Model, membership: Membership, loops: readonly Loo
 
 /** The rebalances from the start of the first membership until the last one was admitted. Others have another cause. */
 function rebalancesDuring({ rebalancedAt }: Membership, rejoins: readonly Rejoin[]): CountedSpan | null {
-  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.origin.first })));
+  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.first, last: after.request.first })));
   const admitted = rebalancedAt.find((at) => !isAfter(last, at)) ?? last;
   return countedSpan(rebalancedAt.filter((at) => !isAfter(first, at) && !isAfter(at, admitted)));
 }
 
 /** The time until the next rebalance, until a member was gone, or else until the group's last request. */
 function stableMillisAfter(model: Model, { members, participants, rebalancedAt, latest }: Membership, at: PacketPosition): number {
-  const pending = participants.flatMap(({ generation, origin }) => (generation === PENDING ? origin.first : []));
+  const pending = participants.flatMap(({ generation, request }) => (generation === PENDING ? request.first : []));
   const gone = members.flatMap((member) => (isGone(model, member) ? endOf(member).first : []));
   const until = spanOf([...[...rebalancedAt, ...pending, ...gone].filter((each) => isAfter(each, at)), latest.last]).first;
   return wouldShow(model, { server: latest.server }, at, until) ? elapsed(at, until) : 0;
@@ -124,10 +124,10 @@ function keepsUp({ commitsAllRecords, rejoins }: Loop): boolean {
 }
 
 function whoRejoins(loops: readonly Loop[]): Message {
-  const clients = loops.map(({ rejoins }) => (rejoins.at(-1) as Rejoin).after.origin.client);
+  const clients = loops.map(({ rejoins }) => (rejoins.at(-1) as Rejoin).after.request.client);
   if (clients.length > 1) return message`${say.counted(clients.length, 'consumer')} (${say.clients(clients)})`;
   const { id, host } = clients[0] as Client;
-  const isRenamed = loops[0]?.rejoins.some(({ before }) => before.origin.client.id !== id);
+  const isRenamed = loops[0]?.rejoins.some(({ before }) => before.request.client.id !== id);
   return isRenamed ? message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},` : say.clientOnHost({ id, host });
 }
 

@@ -1,6 +1,6 @@
 import { indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
@@ -54,19 +54,19 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
   if (mayBeSticky && bytes <= STICKY_BYTES) return null;
   const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
   const seenPartitions = Math.max(used, countLedBy(topic, captured));
-  const span = spanOf(flows.flatMap(({ first, origin }) => [first, origin.last]));
+  const span = spanOf(flows.flatMap(({ first, request }) => [first, request.last]));
   if (seenPartitions < 2 || !(elapsed(span.first, span.last) >= MIN_SECONDS * 1000)) return null;
 
   // A producer that sent more records than all other partitions received must have written to the hot one.
-  const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ origin }) => origin);
-  const [origin = producer] = certain;
-  const clients = [origin, ...certain].map(({ client }) => client);
+  const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ request }) => request);
+  const [request = producer] = certain;
+  const clients = [request, ...certain].map(({ client }) => client);
   const among =
     seenPartitions === topic.partitionCount
       ? message`the topic's ${seenPartitions} partitions`
       : message`the ${seenPartitions} partitions in the capture`;
   const name = say.partitions([partition]);
-  return findingFrom([origin.client === producer.client ? producer : origin], {
+  return findingFrom([request.client === producer.client ? producer : request], {
     title: message`${name} received ${Math.floor((100 * records) / totalRecords)} % of the records`,
     text: [
       message`${name} took ${say.number(records)} of the ${say.counted(totalRecords, 'record')} written to ${among}`,

@@ -1,7 +1,7 @@
 import { grouped, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { TIMEOUT_MILLIS } from '../../../origin/timings.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -40,13 +40,13 @@ export const producerBacklog: Rule = {
     const backlogs = [...model.producers.senders.values()]
       .flatMap((sender) => backlogOf(sender) ?? [])
       .sort((one, other) => other.growth - one.growth);
-    for (const same of grouped(backlogs, ({ origin }) => [clusterIdOf(model, origin.server), origin.client.id])) {
-      const [{ origin, growth, from, onset, peak, end, latest }] = same;
-      const origins = same.map((each) => each.origin);
-      const clients = unique(origins, ({ client }) => client);
+    for (const same of grouped(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id])) {
+      const [{ request, growth, from, onset, peak, end, latest }] = same;
+      const requests = same.map((each) => each.request);
+      const clients = unique(requests, ({ client }) => client);
       const effect = message`${say.clients(clients)} built up a backlog`;
-      yield findingFrom(origins, {
-        title: message`a backlog in ${say.client(origin.client)} delayed its records by up to ${say.duration(growth)}`,
+      yield findingFrom(requests, {
+        title: message`a backlog in ${say.client(request.client)} delayed its records by up to ${say.duration(growth)}`,
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
@@ -56,10 +56,10 @@ export const producerBacklog: Rule = {
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),
         last: instantAt((end ?? latest).time),
-        proof: origin.first,
+        proof: request.first,
         evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
         harm: end || growth < TIMEOUT_MILLIS ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
-        subjects: [...clients, ...unique(origins, ({ server }) => server)],
+        subjects: [...clients, ...unique(requests, ({ server }) => server)],
       });
     }
   },
@@ -84,12 +84,12 @@ function hasCleared({ from, peak, end, latest }: Rise): boolean {
  * Detects a growing delay between record timestamps and acknowledgments. Only growth counts, because clocks differ. A producer that hardly
  * waits for the broker has no queue; its delay grows because it copies timestamps from its input.
  */
-function backlogOf({ origin, delay, waitedMillis }: Sender) {
+function backlogOf({ request, delay, waitedMillis }: Sender) {
   const rise = riseOf(delay.points());
   if (rise === null || Math.abs(rise.from.value) > MAX_QUEUED_MILLIS) return null;
   const growth = rise.peak.value - rise.from.value;
   const isBusy = waitedMillis / 1000 >= (rise.peak.time - rise.from.time) / 2;
   const onset =
     delay.points().find(({ time, value }) => time > rise.from.time && value - rise.from.value >= MIN_GROWTH_MILLIS) ?? rise.peak;
-  return isBusy && growth >= MIN_GROWTH_MILLIS ? { ...rise, origin, growth, onset } : null;
+  return isBusy && growth >= MIN_GROWTH_MILLIS ? { ...rise, request, growth, onset } : null;
 }

@@ -1,7 +1,7 @@
 import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
-import { REQUEST_TIMEOUT_MILLIS } from '../../../origin/timings.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -26,17 +26,17 @@ export const producerStopped: Rule = {
   *find(model) {
     for (const group of grouped(silencesAfterErrors(model), ({ failure, topic }) => [
       topic.clusterId,
-      failure.origin.client.id,
+      failure.request.client.id,
       failure.code,
     ])) {
       const [{ failure, topic }] = group;
       const millis = group.reduce((shortest, each) => Math.min(shortest, each.millis), Number.POSITIVE_INFINITY);
       const pause = maxOf(group, (each) => each.pause);
-      const origins = group.map((each) => each.failure.latest);
-      const clients = unique(origins, ({ client }) => client);
+      const requests = group.map((each) => each.failure.latest);
+      const clients = unique(requests, ({ client }) => client);
       const topics = unique(group, (each) => each.topic);
       const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
-      yield findingFrom(origins, {
+      yield findingFrom(requests, {
         title: message`${say.client(failure.latest.client)} stopped producing after ${say.error(failure.code)}`,
         text: [
           message`${effect} after ${say.error(failure.code)}`,
@@ -60,12 +60,12 @@ function* silencesAfterErrors(model: Model) {
     .map(({ failure }) => failure)
     .filter((failure) => isFatalToProducer(model, failure));
   if (failures.length === 0) return;
-  const hosts = new Set(failures.map(({ origin }) => origin.client.host));
-  const flows = flowsOf(model).filter(({ role, origin }) => role === 'producer' && hosts.has(origin.client.host));
-  const byRequest = indexed(flows, ({ origin }) => origin);
+  const hosts = new Set(failures.map(({ request }) => request.client.host));
+  const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
+  const byRequest = indexed(flows, ({ request }) => request);
   // A restarted producer may have another client id.
   const newest = new Map<string, Flow>();
-  for (const flow of flows) newest.set(`${flow.origin.client.host} ${flow.topic.serial}`, flow);
+  for (const flow of flows) newest.set(`${flow.request.client.host} ${flow.topic.serial}`, flow);
   for (const failure of failures) {
     const { latest, last, topic } = failure;
     if (topic === null) continue;

@@ -1,6 +1,6 @@
 import { grouped, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -19,20 +19,20 @@ export const recordsDuplicated: Rule = {
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
   *find(model) {
-    for (const group of grouped(duplicatesOf(model), ({ retry, isProven }) => [retry.topic.clusterId, retry.origin.client.id, isProven])) {
+    for (const group of grouped(duplicatesOf(model), ({ retry, isProven }) => [retry.topic.clusterId, retry.request.client.id, isProven])) {
       const [{ original, retry, isProven }] = group;
-      const { origin, errorCode } = original;
+      const { request, errorCode } = original;
       const topics = unique(group, (each) => each.retry.topic);
-      const origins = group.flatMap((each) => [each.original.origin, each.latest]);
-      const clients = origins.map(({ client }) => client);
+      const requests = group.flatMap((each) => [each.original.request, each.latest]);
+      const clients = requests.map(({ client }) => client);
       const records = sumOf(group, (each) => each.records);
       const distinct = sumOf(group, (each) => each.distinctRecords);
       const batches = sumOf(group, (each) => each.batches);
       const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(distinct, 'record')} ${distinct < records ? 'more than once' : 'twice'} to ${say.topics(topics)}`;
-      const after = errorCode ? say.error(errorCode) : say.duration(elapsed(origin.first, retry.origin.first));
+      const after = errorCode ? say.error(errorCode) : say.duration(elapsed(request.first, retry.request.first));
       const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
       const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);
-      yield findingFrom(origins, {
+      yield findingFrom(requests, {
         title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.counted(records, 'duplicate record')}`,
         text: [
           effect,
@@ -47,7 +47,7 @@ export const recordsDuplicated: Rule = {
         count: records,
         resource: retry.topic,
         harm: isProven ? { kind: 'data-at-risk', count: records, effect } : null,
-        subjects: [origin.client, origin.server],
+        subjects: [request.client, request.server],
       });
     }
   },

@@ -1,7 +1,7 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
-import { PROPAGATION_MILLIS } from '../../../origin/timings.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Loss, lossesOf, wasOutsideIsr } from '../../entities/losses.ts';
 import { operationsOnTopic } from '../../entities/operations.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
@@ -43,7 +43,7 @@ function describe(model: Model, losses: NonEmpty<Loss>): Finding {
     text: [
       acknowledged,
       ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} lost ${recordsAtOffsets(own)}`),
-      election && message`${say.actor(election.origin)} forced an unclean leader election for ${say.topic(election.topic)}`,
+      election && message`${say.actor(election.request)} forced an unclean leader election for ${say.topic(election.topic)}`,
       continued,
       mayBeUnclean &&
         wasOutsideIsr(model, partition, missingAt, proof) &&
@@ -61,9 +61,9 @@ function describe(model: Model, losses: NonEmpty<Loss>): Finding {
 function forcedElection(model: Model, losses: readonly Loss[]) {
   for (const { partition, leadership, proof } of losses) {
     const election = operationsOnTopic(model, partition.topic, 'unclean-election').find(
-      ({ origin }) => elapsed(leadership.last.first, origin.last) > 0 && elapsed(proof.last, origin.first) < PROPAGATION_MILLIS,
+      ({ request }) => elapsed(leadership.last.first, request.last) > 0 && elapsed(proof.last, request.first) < PROPAGATION_MILLIS,
     );
-    if (election !== undefined) return { origin: election.origin, topic: partition.topic };
+    if (election !== undefined) return { request: election.request, topic: partition.topic };
   }
   return undefined;
 }

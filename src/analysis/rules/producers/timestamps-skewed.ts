@@ -29,24 +29,24 @@ export const timestampsSkewed: Rule = {
   *find(model) {
     for (const group of grouped(skewedRecordsOf(model), (each) => [
       each.topic.clusterId,
-      each.origin.client.id,
+      each.request.client.id,
       unitOf(each),
       isAhead(each),
     ])) {
       const [first] = group;
-      const { origin, timestamp } = first;
+      const { request, timestamp } = first;
       const unit = unitOf(first);
       const records = sumOf(group, (each) => each.records);
       const topics = unique(group, (each) => each.topic);
-      const origins = group.flatMap((each) => [each.origin, each.latest]);
-      const clients = origins.map(({ client }) => client);
+      const requests = group.flatMap((each) => [each.request, each.latest]);
+      const clients = requests.map(({ client }) => client);
       const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
-      const skew = say.duration(Math.abs(skewOf(origin, timestamp)));
+      const skew = say.duration(Math.abs(skewOf(request, timestamp)));
       const wrongDate = isAhead(first) ? 'far in the future' : 'in 1970';
       // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
       const isLost = unit === 'seconds' && group.some(({ isDeleted }) => isDeleted);
-      yield findingFrom(origins, {
-        title: message`${say.client(origin.client)} wrote records with timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
+      yield findingFrom(requests, {
+        title: message`${say.client(request.client)} wrote records with timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
         text: [
           unit
             ? message`${wrote} with timestamps such as ${timestamp}, which is ${wrongDate}`
@@ -64,9 +64,9 @@ export const timestampsSkewed: Rule = {
   },
 };
 
-const isAhead = ({ origin, timestamp }: Pick<SkewedRecords, 'origin' | 'timestamp'>) => skewOf(origin, timestamp) > 0;
+const isAhead = ({ request, timestamp }: Pick<SkewedRecords, 'request' | 'timestamp'>) => skewOf(request, timestamp) > 0;
 
 /** The time unit in which the timestamp would be plausible, if there is one. */
-function unitOf({ origin, timestamp }: Pick<SkewedRecords, 'origin' | 'timestamp'>) {
-  return WRONG_UNITS.find(([, millis]) => !isSkewed(origin, timestamp * millis))?.[0];
+function unitOf({ request, timestamp }: Pick<SkewedRecords, 'request' | 'timestamp'>) {
+  return WRONG_UNITS.find(([, millis]) => !isSkewed(request, timestamp * millis))?.[0];
 }

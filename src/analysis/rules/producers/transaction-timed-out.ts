@@ -1,6 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../origin/instants.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { topicsWrittenBy } from '../../entities/producers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -25,13 +25,13 @@ export const transactionTimedOut: Rule = {
 /** The durations in the text are those of one transaction: the first that caused an error, or else the first of all. */
 function describe(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
-  const { producer, origin, latest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
+  const { producer, request, latest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
   const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
   const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(model, each)))];
   const records = sumOf(writes, (each) => each.records);
   const count = transactions.length;
   const until = refusals?.first.first ?? ended;
-  const [millis, pause] = [elapsed(origin.first, until), elapsed(latest.last, until)];
+  const [millis, pause] = [elapsed(request.first, until), elapsed(latest.last, until)];
 
   const timeout = say.duration(timeoutMillis ?? 0);
   const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
@@ -53,9 +53,9 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(
-      transactions.map((each) => ({ first: each.origin.first, last: each.refusals?.latest.last ?? each.ended ?? each.latest.last })),
+      transactions.map((each) => ({ first: each.request.first, last: each.refusals?.latest.last ?? each.ended ?? each.latest.last })),
     ),
-    ...(origin.client === client && sentBy(origin)),
+    ...(request.client === client && sentBy(request)),
     evidence: { view: 'trace', clients: [client] },
     // Without an error, the producer may just have been stopped.
     harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis },

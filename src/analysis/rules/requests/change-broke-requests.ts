@@ -2,7 +2,7 @@ import { indexed } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { aclResourceMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
-import { elapsed, isAfter } from '../../../origin/instants.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { namedResource, resourceAt } from '../../entities/resources.ts';
@@ -46,7 +46,7 @@ export const changeBrokeRequests: Rule = {
 };
 
 function describe(model: Model, causingChange: CausingChange, summary: ErrorSummary): Finding {
-  const { change, origin, at } = causingChange;
+  const { change, request, at } = causingChange;
   const { failures } = summary;
   const { clause, text, probableCause, about, ...fields } =
     'resource' in change ? ofConfigChange(model, change) : ofOperation(model, change, summary.failure);
@@ -67,14 +67,14 @@ function describe(model: Model, causingChange: CausingChange, summary: ErrorSumm
     probableCause: doubt ? message`the change caused this, although ${doubt}` : probableCause,
     about: {
       ...about,
-      clients: [...summary.clients, ...[origin, fix?.origin].flatMap((each) => each?.client ?? []), ...outcome.clients],
+      clients: [...summary.clients, ...[request, fix?.request].flatMap((each) => each?.client ?? []), ...outcome.clients],
       errors: summary.codes,
     },
     action: outcome.isUndone ? 'The change no longer applies. Ask why it was made, and check that the clients have recovered.' : undefined,
     count: summary.count,
     first: at,
     last: summary.last,
-    ...(origin && sentBy(origin)),
+    ...(request && sentBy(request)),
     ...fields,
     harm: isDeletion ? { kind: 'records-lost', count: 1 } : harmOf(summary),
     explainedBy: [change],
@@ -90,8 +90,8 @@ function endingChange(causingChange: CausingChange, { failures, last }: ErrorSum
 }
 
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {
-  const held = 'resource' in cause.change && cause.origin && fix.origin && say.duration(elapsed(cause.at, fix.at));
-  const action = message`${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix, cause))}`;
+  const held = 'resource' in cause.change && cause.request && fix.request && say.duration(elapsed(cause.at, fix.at));
+  const action = message`${fix.request ? say.actor(fix.request) : 'somebody'} ${plain(fixText(fix, cause))}`;
   return message`this lasted until ${action}${held ? message`, ${held} after the change` : ''}`;
 }
 
@@ -130,7 +130,7 @@ function ofOperation(model: Model, operation: Operation, failure: Failure): Desc
   return {
     clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
     text: [
-      message`${say.actor(operation.origin)} ${operationMessage(operation)}`,
+      message`${say.actor(operation.request)} ${operationMessage(operation)}`,
       exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,
       ...(lockout?.sentences ?? []),
     ],
@@ -141,7 +141,7 @@ function ofOperation(model: Model, operation: Operation, failure: Failure): Desc
       resources: [...(about.resources ?? []), ...(lockout ? [lockout.access] : [])],
     },
     ...aboutResource(resourceOfOperation(operation)),
-    evidence: requestsLike(operation.origin),
+    evidence: requestsLike(operation.request),
   };
 }
 
@@ -150,7 +150,7 @@ function lockoutOf(model: Model, operation: Operation, failure: Failure) {
   const access = refusedAccess(model, failure);
   if (access === null || !('acl' in operation) || aclEffect(model, operation, failure) !== 'first-acl') return null;
   const wasFirst = message`the new ACL was the first on ${aclResourceMessage(access)}`;
-  const isProven = showsAllAclsOn(model, operation.origin.server, access);
+  const isProven = showsAllAclsOn(model, operation.request.server, access);
   const sentences = [
     isProven ? wasFirst : message`the capture shows only some of the ACLs`,
     message`with allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out`,
@@ -162,7 +162,7 @@ function lockoutOf(model: Model, operation: Operation, failure: Failure) {
 function symptomMessage({ codes, responses, apis, errors }: ErrorSummary): Message {
   if (codes.length === 0) return message`requests were throttled ${say.times(responses)}`;
   if (errors[0].family === 'login') return message`the login failed ${say.times(responses)}`;
-  return message`${apis.length === 1 ? say.api(errors[0].failure.origin.apiKey) : 'requests'} failed ${say.times(responses)}`;
+  return message`${apis.length === 1 ? say.api(errors[0].failure.request.apiKey) : 'requests'} failed ${say.times(responses)}`;
 }
 
 function fixText({ change }: CausingChange, { change: cause }: CausingChange): string {

@@ -1,6 +1,6 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { spanOf } from '../../../origin/instants.ts';
+import { spanOf } from '../../../request/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -45,7 +45,7 @@ export const clusterChanged: Rule = {
 function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Finding {
   const [{ topic, from, to }] = alike;
   const topics = alike.map((each) => each.topic);
-  const { first, last } = spanOf(alike.flatMap((each) => [each.from.origin.last, each.to.origin.last]));
+  const { first, last } = spanOf(alike.flatMap((each) => [each.from.request.last, each.to.request.last]));
   return {
     title: increaseMessage(alike),
     text: [
@@ -58,7 +58,7 @@ function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Find
     count: alike.length,
     first,
     last,
-    proof: to.origin.first,
-    evidence: { view: 'lines', apis: new Set([from.origin.apiKey, to.origin.apiKey]), resource: topic, since: from.origin.first },
+    proof: to.request.first,
+    evidence: { view: 'lines', apis: new Set([from.request.apiKey, to.request.apiKey]), resource: topic, since: from.request.first },
   };
 }

@@ -24,12 +24,12 @@ export const loginRefused: Rule = {
 
 function describe(model: Model, summary: ErrorSummary): Finding {
   const { failures, failure, clients, codes, count } = summary;
-  const servers = unique(failures, ({ origin }) => origin.server);
+  const servers = unique(failures, ({ request }) => request.server);
   const brokers = unique(failures, ({ broker }) => broker);
   const logins = failures.flatMap(({ details }) => details.login ?? []);
   const users = unique(logins, ({ user }) => user).flatMap((user) => (user === null ? [] : [typed('user', user)]));
   const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [plain(mechanism)] : []));
-  const refuser = servers.length === 1 ? say.listener(model, failure.origin.server) : say.brokers(brokers);
+  const refuser = servers.length === 1 ? say.listener(model, failure.request.server) : say.brokers(brokers);
   const credentials = say.joined(
     ' ',
     users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.listed(users)}`,

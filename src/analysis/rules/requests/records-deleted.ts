@@ -1,6 +1,6 @@
 import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Operation } from '../../entities/operations.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -51,8 +51,8 @@ function losesRecords(model: Model, operation: Operation): boolean {
  * capture, and no other client was seen using it.
  */
 function mayBeTemporaryTopic(model: Model, operation: Operation): boolean {
-  const { origin } = operation;
+  const { request } = operation;
   if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
-  const isEarly = elapsed(model.capture.start, origin.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(model, origin)?.attempts === 0;
-  return isEarly && earlierUsers(operation).every((client) => client === origin.client);
+  const isEarly = elapsed(model.capture.start, request.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(model, request)?.attempts === 0;
+  return isEarly && earlierUsers(operation).every((client) => client === request.client);
 }

@@ -1,8 +1,8 @@
 import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
-import { elapsed } from '../../../origin/instants.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { unacknowledgedWrites } from '../../entities/producers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
@@ -72,32 +72,32 @@ function titleOf({ failure, clients, resources, count, responses, isResent }: Er
 
 /** The Produce requests with acks=0, right after which the broker closed the connection. */
 function closesAfterProduce(model: Model) {
-  return unacknowledgedWrites(model).filter(({ origin }) => {
-    const connection = connectionOf(model, origin);
+  return unacknowledgedWrites(model).filter(({ request }) => {
+    const connection = connectionOf(model, request);
     return (
       connection?.endedBy === 'server' &&
-      elapsed(origin.first, connection.ended) < CLOSE_MILLIS &&
+      elapsed(request.first, connection.ended) < CLOSE_MILLIS &&
       !outageConnections(model).has(connection)
     );
   });
 }
 
 function describeCloses(model: Model, closes: NonEmpty<ReturnType<typeof unacknowledgedWrites>[number]>): Finding {
-  const [{ origin, topics }] = closes;
-  const origins = closes.map((each) => each.origin);
-  const clients = unique(origins, ({ client }) => client);
-  const servers = unique(origins, ({ server }) => server);
+  const [{ request, topics }] = closes;
+  const requests = closes.map((each) => each.request);
+  const clients = unique(requests, ({ client }) => client);
+  const servers = unique(requests, ({ server }) => server);
   const { brokers } = atServers(model, servers);
-  const connections = say.counted(origins.length, 'connection');
-  const closer = servers.length === 1 ? say.listener(model, origin.server) : say.brokers(brokers);
-  const large = oversizedProduces(model, origins);
-  const limits = topics.map(({ name }) => model.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', origin.first, origin.server));
+  const connections = say.counted(requests.length, 'connection');
+  const closer = servers.length === 1 ? say.listener(model, request.server) : say.brokers(brokers);
+  const large = oversizedProduces(model, requests);
+  const limits = topics.map(({ name }) => model.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', request.first, request.server));
   const mayExceedLimit = (bytes: number) => limits.some((limit) => limit === null || bytes > Number(limit.value));
-  return findingFrom(origins, {
+  return findingFrom(requests, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
     text: [
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
-      message`${closer} closed the connection right after one of these requests ${say.times(origins.length)}`,
+      message`${closer} closed the connection right after one of these requests ${say.times(requests.length)}`,
       large &&
         message`the requests before a close had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.counted(large.others, 'other Produce request')} had at most ${say.bytes(large.largestOtherBytes)}`,
       message`with acks=0, closing the connection is a broker's only way to report an error`,
@@ -108,6 +108,6 @@ function describeCloses(model: Model, closes: NonEmpty<ReturnType<typeof unackno
     showValuesOf: large ? decidingConfigs.MESSAGE_TOO_LARGE : [],
     about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },
-    harm: { ...blockedDuring(origins), kind: 'records-refused' },
+    harm: { ...blockedDuring(requests), kind: 'records-refused' },
   });
 }

@@ -52,28 +52,28 @@ export const requestRefused: Rule = {
 
 /** The key by which errors are grouped into findings. */
 function identityOf(model: Model, failure: Failure): unknown {
-  const { origin, code, details } = failure;
+  const { request, code, details } = failure;
   const hint = hintOf(model, failure, failure.last);
-  if (reportedByClient.has(origin.apiKey)) return [origin.apiKey, code, details.message ?? hint, origin.client.id];
+  if (reportedByClient.has(request.apiKey)) return [request.apiKey, code, details.message ?? hint, request.client.id];
   // Each group loses its members for a reason of its own.
-  if (formerMemberErrors.has(code)) return [origin.apiKey, code, details.message ?? hint, failure.group];
+  if (formerMemberErrors.has(code)) return [request.apiKey, code, details.message ?? hint, failure.group];
   // A missing topic fails every API that its clients use, so these errors are not split by API.
-  return unknownTopicErrors.has(code) ? [hint] : [origin.apiKey, code, details.message ?? hint];
+  return unknownTopicErrors.has(code) ? [hint] : [request.apiKey, code, details.message ?? hint];
 }
 
 function describe(model: Model, summary: ErrorSummary): Finding {
   const { failure, clients, apis, codes, resources, responses } = summary;
-  const { origin, code, resource, details } = failure;
+  const { request, code, resource, details } = failure;
   // A broker's error message about configs is specific enough to need no hint, but it doesn't point out a space in a topic's name.
-  const isExplained = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS && resource?.name === resource?.name.trim();
+  const isExplained = details.message !== null && request.apiKey === DESCRIBE_CONFIGS && resource?.name === resource?.name.trim();
   const hint = isExplained ? null : hintOf(model, failure, failure.last);
-  const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
+  const requests = apis.length === 1 ? say.api(request.apiKey) : 'requests';
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   return errorFinding(summary, {
     title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(responses)}`,
     ...refusalFields(summary, hint, successSentence(model, summary.failures), ...peerSentences(model, summary)),
     about: { configKeys: hint?.configKeys ?? [] },
-    ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
+    ...(request.apiKey === DESCRIBE_CONFIGS && { client: request.client.host }),
     ...(resource && { resource: failure.topic ?? resource }),
   });
 }

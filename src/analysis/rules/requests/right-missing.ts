@@ -50,7 +50,7 @@ export const rightMissing: Rule = {
 
 /** Joins the errors of clients that lack the same ACLs. */
 function bySameAcls(model: Model, errors: readonly ReportableError[]): NonEmpty<ReportableError>[] {
-  const byClient = grouped(errors, ({ failure: { origin } }) => [origin.client.serial, origin.principal]);
+  const byClient = grouped(errors, ({ failure: { request } }) => [request.client.serial, request.principal]);
   const joinedBy = (identity: (acl: MissingAcl | null) => unknown) =>
     grouped(byClient, (own) => unique(own, ({ failure }) => JSON.stringify(identity(missingAcl(model, failure)))).sort());
   const byAcl = joinedBy((acl) => acl);
@@ -63,7 +63,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const { failures, failure, clients, apis, codes } = summary;
   const needed = failures.flatMap((each) => missingAcl(model, each) ?? []);
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
-  const principals = unique(failures, ({ origin }) => origin.principal).filter((name) => name !== null);
+  const principals = unique(failures, ({ request }) => request.principal).filter((name) => name !== null);
   const refusals = failures.map((each) => refusalOf(model, each));
   // "Lacks an ACL" would be wrong for a client that a DENY blocks or may block, or for which an ALLOW exists.
   const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
@@ -75,7 +75,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
     principals.length > 0
       ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(principalName))}`
       : message`the ${say.plural(clients.length, 'client')}`;
-  const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.origin.apiKey, acls[0]) : null;
+  const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.request.apiKey, acls[0]) : null;
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
   return errorFinding(summary, {
@@ -91,7 +91,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
     ],
     probableCause,
     about: { resources },
-    client: failure.origin.client.host,
+    client: failure.request.client.host,
   });
 }
 

@@ -8,7 +8,7 @@ import { errorGroups } from '../../inference/requests/triage.ts';
 import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
 
 /** All hosts with the same client id and principal share a quota (`ClientQuotaManager`). */
-const senderOf = ({ origin }: Failure) => [origin.client.id, origin.principal];
+const senderOf = ({ request }: Failure) => [request.client.id, request.principal];
 
 export const throttled: Rule = {
   code: 'throttled',

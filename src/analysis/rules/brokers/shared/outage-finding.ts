@@ -1,7 +1,7 @@
 import { unique } from '../../../../base/collections.ts';
 import { message, plain } from '../../../../contract/message.ts';
-import { elapsed } from '../../../../origin/instants.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../../request/instants.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { latestRequest } from '../../../findings/rule.ts';
@@ -21,11 +21,11 @@ export function describeOutage(model: Model, outage: Outage) {
   const broker = brokerOf(model, outage);
   const server = outage.servers[0] ?? broker.servers[0];
   const waits = waitsByCause(model).get(outage) ?? [];
-  const ofRecords = waits.filter(({ origin }) => origin.apiKey === PRODUCE);
+  const ofRecords = waits.filter(({ request }) => request.apiKey === PRODUCE);
   const [wait, ...others] = (ofRecords.length > 0 ? ofRecords : waits).filter(({ millis }) => millis >= SILENCE_MILLIS);
   const delay = wait && describeWaits(model, [wait, ...others]).fields.harm;
   const cutOff = outage.stops.flatMap((stop) => stop.cutOff);
-  const waitingClients = unique(waits, ({ origin }) => origin.client);
+  const waitingClients = unique(waits, ({ request }) => request.client);
   const topics =
     outage.kind === 'shutdown'
       ? []
@@ -40,14 +40,14 @@ export function describeOutage(model: Model, outage: Outage) {
       message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${say.duration(elapsed(first, successor.at))} later`,
     /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
-    clientCount: countClients([...waits.map(({ origin }) => origin), ...cutOff]),
+    clientCount: countClients([...waits.map(({ request }) => request), ...cutOff]),
     millis: elapsed(first, back ?? capturedUntil(model, outage.seenAt)),
     delay,
     fields: {
       first,
       last: back ?? first,
       until: back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 },
-      proof: outage.kind === 'shutdown' ? null : (latestRequest(cutOff) ?? (wait ?? waits[0])?.origin.first ?? null),
+      proof: outage.kind === 'shutdown' ? null : (latestRequest(cutOff) ?? (wait ?? waits[0])?.request.first ?? null),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delay ? waitingClients : [] },
       subjects: [outage, ...outage.servers, ...topics, ...waitingClients],

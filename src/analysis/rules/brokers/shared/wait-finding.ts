@@ -1,8 +1,8 @@
 import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { message, plain } from '../../../../contract/message.ts';
-import { spanOf } from '../../../../origin/instants.ts';
-import { Server } from '../../../../origin/server.ts';
-import { TIMEOUT_MILLIS } from '../../../../origin/timings.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import { Server } from '../../../../request/server.ts';
+import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { waitsByCause } from '../../../inference/brokers/outages.ts';
@@ -17,12 +17,12 @@ const CLIENTS_WITH_HOSTS = 2;
 
 /** Returns the phrases for a group of waits, and the fields of their finding. */
 export function describeWaits(model: Model, group: NonEmpty<Wait>) {
-  const origins = group.map(({ origin }) => origin);
-  const servers = unique(origins, ({ server }) => server);
+  const requests = group.map(({ request }) => request);
+  const servers = unique(requests, ({ server }) => server);
   const brokers = unique(group, ({ broker }) => broker);
-  const clients = unique(origins, ({ client }) => client);
+  const clients = unique(requests, ({ client }) => client);
   const millis = maxOf(group, (wait) => wait.millis);
-  const apis = say.listed(unique(origins, ({ apiKey }) => apiKey).map(say.api));
+  const apis = say.listed(unique(requests, ({ apiKey }) => apiKey).map(say.api));
   const isOne = group.length === 1;
   const ids = unique(clients, ({ id }) => id);
   const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
@@ -47,8 +47,8 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const selection = group[0].outcome === 'late' ? { slowerThanSeconds: 1 } : { isUnanswered: true };
   const fields = {
     count: group.length,
-    ...spanOf(origins.map(({ first }) => first)),
-    ...sentBy(group[0].origin),
+    ...spanOf(requests.map(({ first }) => first)),
+    ...sentBy(group[0].request),
     about: { brokers, servers, clients },
     evidence: { view: 'lines', server, ...selection } as const,
     harm,
@@ -63,8 +63,8 @@ export function* unansweredWaits(model: Model, test: (wait: Wait) => boolean) {
     if (!isNonEmpty(group)) continue;
     const { words, fields } = describeWaits(model, group);
     // A server is not an event, so only a fault that it had during the waits explains them.
-    const end = instantAt(maxOf(group, ({ origin, millis }) => secondsOf(origin.first) + millis / 1000));
+    const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.first) + millis / 1000));
     const link = cause instanceof Server ? { subjects: [cause], beganBy: end } : { explainedBy: [cause] };
-    yield { cause, server: group[0].origin.server, words, fields: { ...fields, ...link } };
+    yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link } };
   }
 }

@@ -1,7 +1,7 @@
 import { indexed } from '../../../../base/collections.ts';
 import type { ConfigChange } from '../../../../configs/facts.ts';
-import { isAfter } from '../../../../origin/instants.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
+import { isAfter } from '../../../../request/instants.ts';
 import { partitionChanges } from '../../../entities/replicas.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
 

@@ -1,10 +1,10 @@
 import { indexed, lastWhere, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
-import { elapsed, inOrder } from '../../../../origin/instants.ts';
-import type { Origin } from '../../../../origin/origin.ts';
-import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../origin/timings.ts';
 import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed, inOrder } from '../../../../request/instants.ts';
+import type { RequestInfo } from '../../../../request/request-info.ts';
+import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../request/timings.ts';
 import { type Connection, connectionOf, isProxyHeader, isTls, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
@@ -54,35 +54,35 @@ const closedRequests = derived(({ connections }) => connections.unanswered.all()
 /** The closings that are not explained by an outage, a network fault, a connection limit or a protocol mismatch. */
 export const closings = derived((model): Closing[] => {
   const requests = closedRequests(model);
-  const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ origin }) => origin.endpoint));
+  const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ request }) => request.endpoint));
   const limited = new Set(shortConnections(model, 'rejected').map(([first]) => pathKey(first)));
-  return requests.flatMap((request): Closing[] => {
-    const { origin } = request;
-    const connection = connectionOf(model, origin);
-    const afterMillis = elapsed(origin.first, connection?.ended ?? null);
+  return requests.flatMap((unanswered): Closing[] => {
+    const { request } = unanswered;
+    const connection = connectionOf(model, request);
+    const afterMillis = elapsed(request.first, connection?.ended ?? null);
     if (connection && outageConnections(model).has(connection)) return [];
-    if (request.isUnsupported && !answeredVersions(model).has(serverVersionKey(origin, request.apiVersion)))
-      return [{ ...request, why: 'version', afterMillis }];
-    if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(model, origin, connection)) return [];
-    if (afterMillis >= STALL_MILLIS && faultBehind(model, origin, connection.ended, afterMillis) !== null) return [];
+    if (unanswered.isUnsupported && !answeredVersions(model).has(serverVersionKey(request, unanswered.apiVersion)))
+      return [{ ...unanswered, why: 'version', afterMillis }];
+    if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(model, request, connection)) return [];
+    if (afterMillis >= STALL_MILLIS && faultBehind(model, request, connection.ended, afterMillis) !== null) return [];
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];
     if (isTls(connection.serverFirstBytes) && !isTls(connection.clientFirstBytes)) return [];
     if (serverClosedAfter(isProxyHeader, connection)) return [];
     // When a SASL session has expired, a broker also drops the pending responses (KIP-368).
-    const why = expired.has(origin.endpoint) ? 'login-expired' : whyClosed(model, request, connection);
-    const isDoubtful = mayBeEndedByStop(model, connection) || !wouldShowResponse(model, origin, connection.ended);
-    return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? [] : [{ ...request, why, afterMillis }];
+    const why = expired.has(request.endpoint) ? 'login-expired' : whyClosed(model, unanswered, connection);
+    const isDoubtful = mayBeEndedByStop(model, connection) || !wouldShowResponse(model, request, connection.ended);
+    return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? [] : [{ ...unanswered, why, afterMillis }];
   });
 });
 
-function serverVersionKey({ server, apiKey }: Pick<Origin, 'server' | 'apiKey'>, apiVersion: number): string {
+function serverVersionKey({ server, apiKey }: Pick<RequestInfo, 'server' | 'apiKey'>, apiVersion: number): string {
   return `${server} ${apiKey} ${apiVersion}`;
 }
 
 /** The versions to which a server responded, if only with UNSUPPORTED_VERSION (KIP-511). They are not why it closes a connection. */
 const answeredVersions = derived(({ requests, profiles }) => {
   const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
-  const keys = new Set(refused.map(({ origin, apiVersion }) => serverVersionKey(origin, apiVersion)));
+  const keys = new Set(refused.map(({ request, apiVersion }) => serverVersionKey(request, apiVersion)));
   for (const { served } of profiles.all())
     for (const [server, versions] of served ?? [])
       for (const [apiKey, version] of versions) keys.add(serverVersionKey({ server, apiKey }, version));
@@ -91,29 +91,29 @@ const answeredVersions = derived(({ requests, profiles }) => {
 
 /** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
 const closedRequestsByHost = derived((model) =>
-  indexed(inOrder(closedRequests(model).map(({ origin }) => origin)), ({ endpoint }) => peerHost({ client: endpoint })),
+  indexed(inOrder(closedRequests(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
 
 /** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
-function isPassedOnByProxy(model: Model, { first }: Origin, connection: Connection): boolean {
+function isPassedOnByProxy(model: Model, { first }: RequestInfo, connection: Connection): boolean {
   const { server, ended } = connection;
   if (peerHost(connection) === server.host) return false;
   const own = lastWhere(closedRequestsByHost(model).get(server.host) ?? [], (each) => !(elapsed(ended, each.first) > EARLY_MILLIS));
   return own !== undefined && !(elapsed(own.first, first) > EARLY_MILLIS);
 }
 
-function whyClosed(model: Model, request: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
-  const { origin, bytes, isSentWhole } = request;
-  const server = model.servers.of(origin.server);
-  if (model.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
+function whyClosed(model: Model, unanswered: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
+  const { request, bytes, isSentWhole } = unanswered;
+  const server = model.servers.of(request.server);
+  if (model.requests.belowKafka4.get(versionKey(request, unanswered.apiVersion))?.answered === 0) return 'old-version';
   // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
   if (bytes > MAX_REQUEST_BYTES || (!isSentWhole && bytes > LARGE_REQUEST_BYTES)) return 'too-large';
-  if (request.isUnnegotiated && server.offer === null && origin.apiKey !== API_VERSIONS) return 'unnegotiated';
-  if (request.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
-  if (bytes > LARGE_REQUEST_BYTES && request.answeredAt !== null && request.behind === null) return 'too-large';
-  if (attempts === 0 && request.answeredAt === null) return 'stale';
+  if (unanswered.isUnnegotiated && server.offer === null && request.apiKey !== API_VERSIONS) return 'unnegotiated';
+  if (unanswered.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
+  if (bytes > LARGE_REQUEST_BYTES && unanswered.answeredAt !== null && unanswered.behind === null) return 'too-large';
+  if (attempts === 0 && unanswered.answeredAt === null) return 'stale';
   if (serverBytes === 0 && server.apis.size === 0) return 'not-kafka';
-  return elapsed(request.answeredAt, origin.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
+  return elapsed(unanswered.answeredAt, request.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
 interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
@@ -125,25 +125,25 @@ interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
 /** One finding for each server that closed connections for this reason. */
 export function closedFor(model: Model, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
   const chosen = closings(model).filter((closing) => closing.why === why);
-  return [...indexed(chosen, ({ origin }) => origin.server)].map(([server, group]) => {
+  return [...indexed(chosen, ({ request }) => request.server)].map(([server, group]) => {
     const [{ answeredAt, afterMillis }] = group;
-    const origins = group.map((each) => each.origin);
-    const clients = unique(origins, ({ client }) => client);
-    const closed = unique(origins, (each) => connectionOf(model, each));
+    const requests = group.map((each) => each.request);
+    const clients = unique(requests, ({ client }) => client);
+    const closed = unique(requests, (each) => connectionOf(model, each));
     const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
     const connections = say.counted(closed.length, 'connection');
-    const unanswered = message`${say.clients(clients)} got no response to ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))}`;
+    const unanswered = message`${say.clients(clients)} got no response to ${say.listed(requests.map(({ apiKey }) => say.api(apiKey)))}`;
     const delay =
       afterMillis >= NOTABLE_WAIT_MILLIS &&
       message`the ${closed.length === 1 ? '' : 'first '}connection ended ${say.duration(afterMillis)} after the request`;
-    const finding = findingFrom(origins, {
+    const finding = findingFrom(requests, {
       title: message`requests to ${briefListener} ended in a reset on ${connections}`,
       text: [unanswered, message`a reset ended ${connections} to ${listener}`, delay, NO_TCP_EVIDENCE],
       about: atServers(model, [server]),
       variant: why,
       count: closed.length,
       evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
-      harm: why === 'stale' ? null : blockedDuring(origins),
+      harm: why === 'stale' ? null : blockedDuring(requests),
     });
     // The capture may not show whether the server or the network ended the connections.
     if (NOT_CAUSED_BY_REQUEST.includes(why) && closed.some((each) => each?.isReset) && lacksTcpEvidence(model, server)) return finding;

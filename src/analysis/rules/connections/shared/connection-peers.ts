@@ -1,6 +1,6 @@
 import { indexed, type NonEmpty } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
-import { isAfter, spanOf } from '../../../../origin/instants.ts';
+import { isAfter, spanOf } from '../../../../request/instants.ts';
 import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
 import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';
@@ -61,10 +61,10 @@ export function comparedConnections(model: Model, group: NonEmpty<Failed>): Sent
 
 /** Compares unanswered requests to one server with a client whose requests succeeded there. Only the first request's API is compared. */
 export function comparedUnanswered(model: Model, group: NonEmpty<Unanswered>): Sentences {
-  const { apiKey } = group[0].origin;
+  const { apiKey } = group[0].request;
   const failed = group
-    .filter(({ origin }) => origin.apiKey === apiKey)
-    .map(({ origin, apiVersion }): Attempt => ({ ...attemptOf(model, origin), api: { key: apiKey, version: apiVersion } }));
-  const clients = group.map(({ origin }) => origin.client);
+    .filter(({ request }) => request.apiKey === apiKey)
+    .map(({ request, apiVersion }): Attempt => ({ ...attemptOf(model, request), api: { key: apiKey, version: apiVersion } }));
+  const clients = group.map(({ request }) => request.client);
   return comparedWithServed(model, failed as NonEmpty<Attempt>, apiKey, clients);
 }

@@ -11,8 +11,8 @@ import type { Model } from '../../../model/model.ts';
 export const shareApis = apiKeysOf('ShareFetch', 'ShareAcknowledge');
 
 /** The value of a group config at a time; null if the capture doesn't show it. */
-export function groupConfigAt({ configs }: Model, { group, origin }: SharePartition, key: string, at: PacketPosition): string | null {
-  return configs.valueAt({ type: GROUP, name: group.id }, key, at, origin.server)?.value ?? null;
+export function groupConfigAt({ configs }: Model, { group, request }: SharePartition, key: string, at: PacketPosition): string | null {
+  return configs.valueAt({ type: GROUP, name: group.id }, key, at, request.server)?.value ?? null;
 }
 
 /** `offset 20 of partition 0`, `offsets 0-11 of partition 2` */

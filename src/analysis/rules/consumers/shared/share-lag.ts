@@ -1,7 +1,7 @@
 import { grouped, sumOf } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../../origin/instants.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { shareOffsetsIn } from '../../../entities/shares.ts';
 import { type Finding, findingFrom } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -18,11 +18,11 @@ export function* growingShareLags(model: Model): Generator<Finding> {
   for (const offsets of grouped(known, ({ group, topic }) => [group, topic])) {
     const [{ group, topic }] = offsets;
     const [from, to] = [sumOf(offsets, ({ first }) => first.lag ?? 0), sumOf(offsets, ({ latest }) => latest.lag ?? 0)];
-    const origins = offsets.flatMap(({ first, latest }) => [first.origin, latest.origin]);
-    const { first, last } = spanOf(origins);
+    const requests = offsets.flatMap(({ first, latest }) => [first.request, latest.request]);
+    const { first, last } = spanOf(requests);
     const millis = elapsed(first, last);
     if (to - from < MIN_GROWTH_RECORDS || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
-    yield findingFrom(origins, {
+    yield findingFrom(requests, {
       title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.counted(to, 'record')}`,
       text: [
         message`the broker reported a lag of ${say.counted(from, 'record')} for share ${say.group(group)} in ${say.partitions(offsets.map(({ partition }) => partition))}`,

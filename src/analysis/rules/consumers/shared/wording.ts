@@ -7,24 +7,24 @@ import * as say from '../../../findings/say.ts';
 
 // How findings name consumers.
 
-type Consumer = Pick<Reading, 'origin' | 'group'>;
+type Consumer = Pick<Reading, 'request' | 'group'>;
 
 /** For titles: `group "billing"`, or `client "worker-1"` where the group isn't known. */
-export function shortName({ origin, group }: Consumer): Message {
-  return group === null ? say.client(origin.client) : say.group(group);
+export function shortName({ request, group }: Consumer): Message {
+  return group === null ? say.client(request.client) : say.group(group);
 }
 
 /** `client "worker-1" of group "billing"`, `clients "a" and "b" of group "billing" and client "c"` */
 export function fullNames(consumers: readonly Consumer[]): Message {
   const names = Array.from(
     indexed(consumers, ({ group }) => group),
-    ([group, same]) => say.joined(' of ', say.clients(same.map(({ origin }) => origin.client)), group && say.group(group)),
+    ([group, same]) => say.joined(' of ', say.clients(same.map(({ request }) => request.client)), group && say.group(group)),
   );
   return say.listed(names);
 }
 
 export function aboutConsumers(consumers: readonly Consumer[]): Required<Pick<About, 'clients' | 'groups'>> {
-  return { clients: consumers.map(({ origin }) => origin.client), groups: consumers.flatMap(({ group }) => group ?? []) };
+  return { clients: consumers.map(({ request }) => request.client), groups: consumers.flatMap(({ group }) => group ?? []) };
 }
 
 /** For titles: `1 partition of topic "a"`, `9 partitions of 3 topics` */

@@ -1,8 +1,8 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message, plain } from '../../../../contract/message.ts';
-import { elapsed, isAfter, type Span, spanOf } from '../../../../origin/instants.ts';
-import type { Client, Origin } from '../../../../origin/origin.ts';
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter, type Span, spanOf } from '../../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { countResponses, failuresOf } from '../../../entities/failures.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
@@ -43,7 +43,7 @@ export function describeRemovals(model: Model, membership: Membership, removals:
   const { group } = membership;
   const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
   const { member, millis, timeout } = longest;
-  const span = spanOf(removals.flatMap((each) => [each, each.origin]));
+  const span = spanOf(removals.flatMap((each) => [each, each.request]));
   const { text, ...fields } = commonFields(model, membership, removals, span, loop);
   const { clients, errors } = fields.about;
 
@@ -63,7 +63,7 @@ export function describeRemovals(model: Model, membership: Membership, removals:
         ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.listed(errors.map(say.error))}`
         : message`the consumer then joined as a new member`,
       errors.length > 0 && successorOf(model, member) !== undefined && message`the same process then joined again as a new member`,
-      member.end?.origin === member.origin &&
+      member.end?.request === member.request &&
         message`the member's first request in the capture already got this error, so the fault began earlier`,
       pollMillis !== undefined &&
         message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, and that time matches its max.poll.interval.ms`,
@@ -103,7 +103,7 @@ export function describePollTimeouts(
   );
   const reason = timeouts.map(({ member }) => member.end?.reason).find(Boolean);
   // The last poll is not in the capture. It came after the member's latest rebalance.
-  const span = spanOf(timeouts.map(({ member, origin }) => ({ first: member.steadySince, last: origin.last })));
+  const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.last })));
   const { text, ...fields } = commonFields(model, membership, timeouts, span, loop);
   const { clients } = fields.about;
 
@@ -126,7 +126,7 @@ export function describePollTimeouts(
     probableCause: !isCertain && message`the application exceeded max.poll.interval.ms`,
     action: POLL_ACTION,
     ...fields,
-    proof: timeouts[0].origin.first,
+    proof: timeouts[0].request.first,
     harm:
       isCertain || timeouts.length > 1
         ? { kind: 'blocked', clients: clients.length, millis: elapsed(span.first, span.last), effect: title }
@@ -153,23 +153,23 @@ const failuresByGroup = derived((model) => indexed(failuresOf(model), ({ group }
 function commonFields(
   model: Model,
   membership: Membership,
-  timeouts: NonEmpty<{ readonly origin: Origin }>,
+  timeouts: NonEmpty<{ readonly request: RequestInfo }>,
   span: Span,
   loop: LoopRebalances | null,
 ) {
   const { group } = membership;
-  const clients = unique(timeouts, ({ origin }) => origin.client);
+  const clients = unique(timeouts, ({ request }) => request.client);
   const affected = new Set(clients);
   const refusals = (failuresByGroup(model).get(group) ?? []).filter(
-    ({ code, origin }) => formerMemberErrors.has(code) && affected.has(origin.client),
+    ({ code, request }) => formerMemberErrors.has(code) && affected.has(request.client),
   );
   const offsets = offsetsByGroup(model).get(group) ?? [];
   const hasCommits = offsets.some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
-  const rereads = rereadsOf(model, group, clients, timeouts[0].origin);
+  const rereads = rereadsOf(model, group, clients, timeouts[0].request);
   const records = sumOf(rereads, ({ offsetsAgain }) => offsetsAgain);
   const committed = new Map(offsets.map((each) => [each.partition.likely, each.committed.value ?? 0]));
   const hasMovedOn = rereads.some(({ partition, offset }) => (committed.get(partition.likely) ?? 0) > offset);
-  const refusedCommits = refusals.filter(({ origin, last }) => origin.apiKey === OFFSET_COMMIT && isAfter(last, span.first));
+  const refusedCommits = refusals.filter(({ request, last }) => request.apiKey === OFFSET_COMMIT && isAfter(last, span.first));
   const commitErrors = unique(refusedCommits, ({ code }) => code).map(say.error);
   const text: Sentences = [
     refusedCommits.length > 0 && message`${say.counted(countResponses(refusedCommits), 'commit')} failed with ${say.listed(commitErrors)}`,
@@ -200,7 +200,7 @@ function commonFields(
 }
 
 /** Where the clients went back to earlier offsets after the request `since`. */
-function rereadsOf(model: Model, group: Group, clients: readonly Client[], since: Origin) {
+function rereadsOf(model: Model, group: Group, clients: readonly Client[], since: RequestInfo) {
   return clients
     .flatMap((client) => positionsByClient(model).get(client) ?? [])
     .flatMap(({ reread, partition, offsetsAgain, firstOffsetAgain, group: own }) => {

@@ -1,9 +1,9 @@
 import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../../origin/instants.ts';
-import type { Client } from '../../../../origin/origin.ts';
-import type { Server } from '../../../../origin/server.ts';
 import type { Side } from '../../../../pipeline/tcp/connection-facts.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import type { Server } from '../../../../request/server.ts';
 import { type Connection, connectionsOf, type Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { atServers, type Finding, type OwnFields } from '../../../findings/rule.ts';
@@ -119,7 +119,7 @@ function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[])
 export function slowestProduce({ network }: Model, fault: PathFault, minMillis: number): Message | null {
   const [slowest] = fault.paths
     .flatMap(({ host, server }) => network.useOf(host, server)?.slowestProduces ?? [])
-    .filter(({ origin }) => elapsed(fault.first, origin.last) >= 0 && elapsed(fault.first, origin.first) <= fault.millis)
+    .filter(({ request }) => elapsed(fault.first, request.last) >= 0 && elapsed(fault.first, request.first) <= fault.millis)
     .sort((one, other) => other.millis - one.millis);
   return slowest && slowest.millis >= minMillis ? message`Produce took up to ${say.duration(slowest.millis)}` : null;
 }

@@ -1,8 +1,8 @@
 import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
-import { compareTimes, elapsed, isAfter, spanOf } from '../../../../origin/instants.ts';
-import { RECOVERY_MILLIS } from '../../../../origin/timings.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
+import { RECOVERY_MILLIS } from '../../../../request/timings.ts';
 import type { Loss } from '../../../entities/losses.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import { type Finding, findingFrom, type OwnFields, type Sentences } from '../../../findings/rule.ts';
@@ -45,7 +45,7 @@ export function factsOf(losses: NonEmpty<Loss>) {
   const count = sumOf(losses, ({ records }) => records);
   const successors = unique(losses, ({ missingAt }) => missingAt).filter((broker) => broker !== acknowledgedBy);
   const setting = message`acks=${acks === -1 ? 'all' : acks}`;
-  const clients = say.clients(losses.map(({ origin }) => origin.client));
+  const clients = say.clients(losses.map(({ request }) => request.client));
   return {
     count,
     setting,
@@ -63,11 +63,11 @@ export function factsOf(losses: NonEmpty<Loss>) {
 export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding {
   const [{ acknowledgedBy, partition }] = losses;
   const { topics, successors, count } = factsOf(losses);
-  const origins = losses.map(({ origin }) => origin);
-  return findingFrom(origins, {
+  const requests = losses.map(({ request }) => request);
+  return findingFrom(requests, {
     about: { topics, brokers: [acknowledgedBy, ...successors] },
     count,
-    last: spanOf([...origins, ...losses.map(({ proof }) => proof)]).last,
+    last: spanOf([...requests, ...losses.map(({ proof }) => proof)]).last,
     resource: partition.topic,
     ...fields,
   });

@@ -1,10 +1,10 @@
 import { maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message, plain } from '../../../../contract/message.ts';
-import { elapsed, spanOf } from '../../../../origin/instants.ts';
 import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
 import { configsOfError } from '../../../../protocol/schema/deciding-configs.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { countResponses, type Failure, resourceOfFailure } from '../../../entities/failures.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
@@ -41,7 +41,7 @@ export function summarize(errors: NonEmpty<ReportableError>) {
   const refusals = failures.filter(({ code }) => code !== THROTTLED);
   // Refused config writes use the times of their requests, to match their output rows.
   const span = spanOf(
-    failures.map((each) => (configWriteApis.has(each.origin.apiKey) ? { first: each.origin.first, last: each.latest.first } : each)),
+    failures.map((each) => (configWriteApis.has(each.request.apiKey) ? { first: each.request.first, last: each.latest.first } : each)),
   );
   return {
     errors,
@@ -49,8 +49,8 @@ export function summarize(errors: NonEmpty<ReportableError>) {
     /** The earliest failure. */
     failure: errors[0].failure,
     ...span,
-    clients: unique(failures, ({ origin }) => origin.client),
-    apis: unique(failures, ({ origin }) => origin.apiKey),
+    clients: unique(failures, ({ request }) => request.client),
+    apis: unique(failures, ({ request }) => request.apiKey),
     /** The error codes. Empty if the responses were only throttled. */
     codes: unique(refusals, ({ code }) => code),
     resources: resourcesOf(failures.flatMap((each) => resourceOfFailure(each) ?? [])),
@@ -74,7 +74,7 @@ export function summarize(errors: NonEmpty<ReportableError>) {
 export function errorFinding(summary: ErrorSummary, { about, ...fields }: Parameters<typeof findingFrom>[1]): Finding {
   const { errors, failures, failure, clients, apis, codes, resources, count, first, last } = summary;
   const [{ cause }] = errors;
-  return findingFrom([failure.origin], {
+  return findingFrom([failure.request], {
     about: { ...resources.about, clients, errors: codes, ...about },
     count,
     first,
@@ -92,7 +92,7 @@ export function harmOf(summary: ErrorSummary): Harm | null {
   if (!errors.some(({ isHarmful }) => isHarmful)) return null;
   const effect = effectSentence(summary);
   if (!apis.some((apiKey) => dataPathApis.has(apiKey))) return { kind: 'failed', count, effect };
-  const hasRefusedRecords = errors.some(({ family, failure }) => family !== 'throttle' && failure.origin.apiKey === PRODUCE);
+  const hasRefusedRecords = errors.some(({ family, failure }) => family !== 'throttle' && failure.request.apiKey === PRODUCE);
   return { kind: hasRefusedRecords ? 'records-refused' : 'blocked', clients: clients.length, millis, effect };
 }
 
@@ -132,7 +132,7 @@ export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...furth
       ...further,
     ],
     probableCause: hint?.probableCause,
-    showValuesOf: [...configsOfError(failure.origin.apiKey, failure.code), ...(hint?.configKeys ?? [])],
+    showValuesOf: [...configsOfError(failure.request.apiKey, failure.code), ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
 }
 
@@ -140,7 +140,7 @@ export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...furth
  * Sentences on why a request failed: the broker's error message and the hint or, without either, the meaning of the error code. They are
  * followed by the relevant fields of the request.
  */
-export function reasonSentences({ origin: { apiKey }, code, details }: Failure, hint: Hint | null = null): Sentences {
+export function reasonSentences({ request: { apiKey }, code, details }: Failure, hint: Hint | null = null): Sentences {
   const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
   const fields = details.fields.map(([name, value]) => message`${plain(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
   return [

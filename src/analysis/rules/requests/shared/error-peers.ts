@@ -36,43 +36,43 @@ const resourceIndependentErrors = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_A
 /** Compares the clients of a finding about errors with a peer. Empty if the errors ended, or have a known cause. */
 export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
   const { errors, failure, codes, hasRecovered, isResent } = summary;
-  const { origin, code, resource, details, topic, group } = failure;
+  const { request, code, resource, details, topic, group } = failure;
   if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
   if (errors[0].family === 'login') return comparedLogins(model, summary);
-  const isClusterState = (each: number) => errorFacts(origin.apiKey, each).kind !== 'failure' && !clientSpecificRetriable.has(each);
+  const isClusterState = (each: number) => errorFacts(request.apiKey, each).kind !== 'failure' && !clientSpecificRetriable.has(each);
   if (codes.some((each) => isClusterState(each) || membershipErrors.has(each))) return [];
   const isSameTask = ({ failure: other }: (typeof errors)[number]) =>
-    other.origin.apiKey === origin.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
+    other.request.apiKey === request.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
   const failed = errors.filter(isSameTask).map((each) => failedAttempt(model, each.failure)) as NonEmpty<Attempt>;
-  if (topic !== null && (origin.apiKey === PRODUCE || readApis.has(origin.apiKey) || topicLookups.has(origin.apiKey)))
-    return comparedInTopic(model, failed, topic, origin.apiKey, summary);
+  if (topic !== null && (request.apiKey === PRODUCE || readApis.has(request.apiKey) || topicLookups.has(request.apiKey)))
+    return comparedInTopic(model, failed, topic, request.apiKey, summary);
   if (group !== null && topic === null) return comparedInGroup(model, failed, group, summary);
   // An admin request fails because of its content, such as a quota entity or an ACL, and a peer's request had other content.
-  const isUnspecific = dataPathApis.has(origin.apiKey) && resource === null && details.transactionalId === null;
-  return isUnspecific || resourceIndependentErrors.has(code) ? comparedWithServed(model, failed, origin.apiKey, summary.clients) : [];
+  const isUnspecific = dataPathApis.has(request.apiKey) && resource === null && details.transactionalId === null;
+  return isUnspecific || resourceIndependentErrors.has(code) ? comparedWithServed(model, failed, request.apiKey, summary.clients) : [];
 }
 
-function failedAttempt(model: Model, { origin, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
-  const known = attemptOf(model, origin);
+function failedAttempt(model: Model, { request, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
+  const known = attemptOf(model, request);
   const attempt = { ...known, span: { first, last }, software: software ?? known.software ?? null };
   if (login !== null) return { ...attempt, principal: null, mechanism: login.mechanism };
-  return { ...attempt, api: apiVersion === null ? null : { key: origin.apiKey, version: apiVersion } };
+  return { ...attempt, api: apiVersion === null ? null : { key: request.apiKey, version: apiVersion } };
 }
 
 const loginsByUser = derived(({ logins }) => indexed(logins.all(), ({ user }) => user));
-const loginsByServer = derived(({ logins }) => indexed(logins.all(), ({ origin }) => origin.server));
+const loginsByServer = derived(({ logins }) => indexed(logins.all(), ({ request }) => request.server));
 
 function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Sentences {
-  const { server } = failure.origin;
+  const { server } = failure.request;
   const user = failure.details.login?.user ?? null;
   const own = errors.filter((each) => (each.failure.details.login?.user ?? null) === user);
   const failed = own.map((each) => failedAttempt(model, each.failure)) as NonEmpty<Attempt>;
   // Processes on one host may share a client id.
   const keyOf = ({ client, software, mechanism }: Attempt) => JSON.stringify([client?.serial, software, mechanism]);
   const failing = new Set(failed.map(keyOf));
-  const toPeer = ({ origin, software, mechanism, last }: AcceptedLogin) => {
-    const peer = { ...attemptOf(model, origin), span: { first: origin.first, last }, software, mechanism };
-    return isOneCluster(model, origin.server, server) && !failing.has(keyOf(peer)) ? peer : null;
+  const toPeer = ({ request, software, mechanism, last }: AcceptedLogin) => {
+    const peer = { ...attemptOf(model, request), span: { first: request.first, last }, software, mechanism };
+    return isOneCluster(model, request.server, server) && !failing.has(keyOf(peer)) ? peer : null;
   };
   if (user === null)
     return comparedWithPeer(failed, loginsByServer(model).get(server), toPeer, () => message`logged in at the same listener`);
@@ -95,22 +95,22 @@ function comparedInTopic(model: Model, failed: NonEmpty<Attempt>, topic: Topic, 
   const failing = new Set(clients);
   const { producer, consumer } = errorFreeFlows(model);
   const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && producer.has(topic));
-  const toPeer = ({ origin, first, principal }: Flow) => {
+  const toPeer = ({ request, first, principal }: Flow) => {
     // A flow's record count includes records that got no response, so also require a successful Produce.
-    if (failing.has(origin.client) || (isWrite && servedApi(model, origin, PRODUCE) === null)) return null;
-    return { ...attemptOf(model, origin), principal, span: { first, last: origin.last }, api: servedApi(model, origin, apiKey) };
+    if (failing.has(request.client) || (isWrite && servedApi(model, request, PRODUCE) === null)) return null;
+    return { ...attemptOf(model, request), principal, span: { first, last: request.last }, api: servedApi(model, request, apiKey) };
   };
   const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
   return comparedWithPeer(failed, (isWrite ? producer : consumer).get(topic), toPeer, () => success);
 }
 
 function comparedInGroup(model: Model, failed: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
-  const { apiKey } = failure.origin;
+  const { apiKey } = failure.request;
   const failing = new Set(clients);
-  const toPeer = ({ origin, latest, generation }: Member) => {
+  const toPeer = ({ request, latest, generation }: Member) => {
     const api = servedApi(model, latest, apiKey);
     if (api === null || generation === 0 || failing.has(latest.client)) return null;
-    return { ...attemptOf(model, latest), span: { first: origin.first, last: latest.last }, api };
+    return { ...attemptOf(model, latest), span: { first: request.first, last: latest.last }, api };
   };
   return comparedWithPeer(
     failed,

@@ -2,10 +2,10 @@ import { indexed } from '../../../../base/collections.ts';
 import type { ConfigChange } from '../../../../configs/facts.ts';
 import { valuesMessage } from '../../../../configs/wording.ts';
 import { type Message, message } from '../../../../contract/message.ts';
-import { compareTimes, elapsed, isAfter, spanOf } from '../../../../origin/instants.ts';
-import type { Origin } from '../../../../origin/origin.ts';
-import { PROPAGATION_MILLIS } from '../../../../origin/timings.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { compareTimes, elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
+import type { RequestInfo } from '../../../../request/request-info.ts';
+import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import { aboutResource, type Finding, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -29,7 +29,7 @@ const changesByTopic = derived(({ configs }) =>
 /** The configs in which the new topic differs from the old one, or may differ because the old value is unknown. */
 export function changedConfigs(model: Model, { topic, creation }: Replacement): ConfigChange[] {
   const all = changesByTopic(model).get(topic.name) ?? [];
-  return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.first, creation.origin.first) === 0);
+  return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.first, creation.request.first) === 0);
 }
 
 const unknownTopicFailures = derived((model) =>
@@ -71,7 +71,7 @@ export function replacementFinding(model: Model, replacement: Replacement): Find
     ],
     about: {
       topics: [topic],
-      clients: [deletion, creation].flatMap((each) => each?.origin.client ?? []),
+      clients: [deletion, creation].flatMap((each) => each?.request.client ?? []),
       configKeys: changes.map(({ key }) => key),
     },
     until: last,
@@ -89,7 +89,7 @@ export function replacementFinding(model: Model, replacement: Replacement): Find
 }
 
 function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
-  const [deleter, creator] = [deletion?.origin, creation?.origin];
+  const [deleter, creator] = [deletion?.request, creation?.request];
   const deleted = deleter && message`${say.actor(deleter)} deleted ${say.topic(topic)}`;
   if (deleted && creator) {
     const delay = say.duration(elapsed(deleter.first, creator.first));
@@ -104,7 +104,7 @@ function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
 }
 
 /** Who created the topic again, with a trailing space; nothing if the deleter did. */
-function creatorMessage(deleter: Origin, creator: Origin): Message {
+function creatorMessage(deleter: RequestInfo, creator: RequestInfo): Message {
   if (creator.client === deleter.client && creator.principal === deleter.principal) return [];
   const hasSameId = creator.client !== deleter.client && creator.client.id === deleter.client.id;
   return message`${say.actor(creator)}${hasSameId ? ', from another host,' : ''} `;

@@ -1,4 +1,4 @@
-// origin/ says who sent a request, to which server, and when. Both configs/ and analysis/ attach these to their facts.
+// request/ says who sent a request, to which server, and when. Both configs/ and analysis/ attach these to their facts.
 
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { ResponseState } from '../pipeline/kafka/exchange.ts';
@@ -19,8 +19,8 @@ export interface Client {
   isBootstrapped: boolean;
 }
 
-/** Who sent a request, to which server, and when. Every event has an origin, and may keep a reference to it. */
-export interface Origin {
+/** Who sent a request, to which server, and when. Every event has one, and may keep a reference to it. */
+export interface RequestInfo {
   readonly client: Client;
   /** The client's address and port; the address alone for a request in an Envelope. */
   readonly endpoint: string;
