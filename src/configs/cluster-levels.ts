@@ -213,7 +213,7 @@ export class ClusterLevels {
     // Redpanda may describe a value that was written under its own name with any source but that of one broker.
     const aliasWrites = source === DYNAMIC_BROKER_CONFIG ? [] : (this.#aliasWrites.get(key) ?? []);
     const events = [
-      ...aliasWrites.map((cause) => ({ at: cause.write.first, play: () => history.mayHaveChanged(cause) })),
+      ...aliasWrites.map((cause) => ({ at: cause.write.sentAt, play: () => history.mayHaveChanged(cause) })),
       ...reports.map((report) => ({ at: report.at, play: () => history.described(report) })),
     ];
     for (const { play } of events.sort((one, other) => compareTimes(one.at, other.at))) play();

@@ -77,7 +77,7 @@ export interface ConfigWrite extends RequestInfo, AtCluster {
   errorCode: number | null;
   errorMessage: string | null;
   principal: string | null;
-  /** The Envelope that forwarded the request to the controller; the same as `first` if only the Envelope was captured. */
+  /** The Envelope that forwarded the request to the controller; the same as `sentAt` if only the Envelope was captured. */
   forwardedIn: PacketPosition | null;
   /** For a request inside an Envelope, the Envelope's client id, which is the node id of the broker that forwards it. Else null. */
   readonly forwarder: string | null;

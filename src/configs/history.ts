@@ -228,5 +228,5 @@ function firstSeen(resource: ConfigResource, key: string): (ConfigValue & Pick<D
   if (seen === undefined) return null;
   const entry = seen.configs?.get(key);
   const state = entry && seen.configs ? reported(resource, seen.configs.effectiveValue(resource, entry), entry.source) : UNSET;
-  return { ...state, at: seen.first, server: seen.server };
+  return { ...state, at: 'first' in seen ? seen.first : seen.sentAt, server: seen.server };
 }

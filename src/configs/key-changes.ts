@@ -87,7 +87,7 @@ export class KeyChanges {
 
   #wasCreated(first: PacketPosition, last: PacketPosition): boolean {
     const { writes } = this.#resource;
-    const [start = 0, end = 0] = [first, last].map((at) => countUntil(writes, at, (write) => write.first));
+    const [start = 0, end = 0] = [first, last].map((at) => countUntil(writes, at, (write) => write.sentAt));
     return writes.slice(Math.max(start, end - LOOK_BACK), end).some((write) => isCreation(write) && isAccepted(write));
   }
 
@@ -113,7 +113,7 @@ export class KeyChanges {
     // biome-ignore format: a change without a request of its own
     this.#inherited.push({ cause: change, broker, change: {
       resource: this.#resource, key: this.#key, from: before, to: after, isSecret: false, op: null, effect: 'changed', by: null, edit: null,
-      inherited: by && edit ? [{ write: by, edit }] : [], at: by?.first ?? notAfter, server, notBefore, notAfter,
+      inherited: by && edit ? [{ write: by, edit }] : [], at: by?.sentAt ?? notAfter, server, notBefore, notAfter,
       evidence: isShown ? ['described'] : evidence, broker: isOfOneBroker ? this.#levels.nameOf(earlier.server) : null,
       contradictedAt: null, shownAt: isShown ? notAfter : null, isUndo: false, previous: null, next: null,
     } });

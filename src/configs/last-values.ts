@@ -71,8 +71,8 @@ export function lastConfigsOf(
   }
   if (resource.type === BROKER) addInferredChanges(resource, values, levels, isPast);
   if (isOneBroker(resource)) addNewDefaults(resource, values, levels, isPast);
-  const unanswered = resource.writes.filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.first)).slice(-LOOK_BACK);
-  const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.first));
+  const unanswered = resource.writes.filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt)).slice(-LOOK_BACK);
+  const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
   return Array.from(values.values(), (known) => {
     const inherited =
       known.isSet === false && (known.source === null || levels.mayHaveChanged(resource, known.key))
@@ -136,7 +136,7 @@ function isUnlistedSince({ descriptions }: ConfigResource, { key, to, at }: Conf
 /** Whether a request whose outcome is unknown may have replaced a value. */
 function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
   const edit = write.edits.find(({ key }) => key === last.key) ?? (replacesAll(write) ? leftOut(last.key) : null);
-  if (edit === null || (last.broker === null ? isAfter(last.at, write.first) : elapsed(write.first, last.at) >= PROPAGATION_MILLIS))
+  if (edit === null || (last.broker === null ? isAfter(last.at, write.sentAt) : elapsed(write.sentAt, last.at) >= PROPAGATION_MILLIS))
     return false;
   const { isSet, value } = afterEdit(write.resource, edit, last);
   return isSet ? last.isSet === false || !isSameValue(value, last.value) : last.isSet !== false;

@@ -103,22 +103,22 @@ export class LevelHistory {
     const rivals = this.#rivalsOf(write, result);
     const from = rivals.length > 0 ? UNKNOWN : this.#stateBefore(edit);
     const state = this.#keepsPlaceholder(edit, from) ? from : afterEdit(this.#resource, edit, from);
-    const report = { state, server: write.server, at: write.last };
-    const change = this.#add(from, write.first, report, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
+    const report = { state, server: write.server, at: write.answeredAt };
+    const change = this.#add(from, write.sentAt, report, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
     if (rivals.length === 0) return;
     this.#unordered = [...rivals, change];
     for (const each of this.#unordered) [each.from, each.isUnordered] = [UNKNOWN, true];
-    this.#beginDoubt(write.first);
+    this.#beginDoubt(write.sentAt);
   }
 
   /** The last changes, from the first one with another result that may have followed a write although its capture's clock says otherwise. */
-  #rivalsOf({ first }: ConfigWrite, result: ConfigValue): LevelChange[] {
+  #rivalsOf({ sentAt }: ConfigWrite, result: ConfigValue): LevelChange[] {
     const recent = this.#changes.slice(-LOOK_BACK);
     const index = recent.findIndex(
       ({ by, op, to }, index) =>
         by !== null &&
-        by.last.capture !== first.capture &&
-        leastElapsed(by.last, first) <= 0 &&
+        by.answeredAt.capture !== sentAt.capture &&
+        leastElapsed(by.answeredAt, sentAt) <= 0 &&
         !agree(to, result) &&
         // A topic is created before it is altered, unless it existed before.
         (op !== 'CREATE' || index > 0),
@@ -149,7 +149,7 @@ export class LevelHistory {
     const from = edit?.op === 'REPLACE_ALL' && value === null && !known.isSet ? { ...UNKNOWN, isSet: true } : known;
     const state = shown?.to ?? (edit && this.#keepsPlaceholder(edit, from) ? from : stored(this.#resource, value));
     const isAnswered = write !== null && isAccepted(write);
-    const change = this.#add(from, at, { state, server, at: isAnswered ? write.last : at }, 'metadata-log', cause);
+    const change = this.#add(from, at, { state, server, at: isAnswered ? write.answeredAt : at }, 'metadata-log', cause);
     if (isAnswered) change.evidence = ACCEPTED_AND_LOGGED;
     if (isOfCreation) change.op = 'CREATE';
     if (shown !== null) [change.evidence, change.shownAt] = [change.evidence.concat('described'), shown.shownAt];
@@ -205,7 +205,7 @@ export class LevelHistory {
   mayHaveChanged(cause: Cause): void {
     this.#unconfirmed = cause;
     const [before, after] = [this.state, afterEdit(this.#resource, cause.edit, this.state)];
-    if (effectBetween(before, after) !== 'none') this.#beginDoubt(this.#current && cause.write.first);
+    if (effectBetween(before, after) !== 'none') this.#beginDoubt(this.#current && cause.write.sentAt);
   }
 
   /** Returns false if the report was ignored. */
@@ -284,7 +284,7 @@ export class LevelHistory {
   #noteAgreement(report: Report): void {
     this.#isStated ||= !report.isInferred;
     // A request without a response may still be on its way.
-    if (!(elapsed(this.#unconfirmed?.write.first ?? null, report.at) < PROPAGATION_MILLIS)) this.#endDoubt(report.at);
+    if (!(elapsed(this.#unconfirmed?.write.sentAt ?? null, report.at) < PROPAGATION_MILLIS)) this.#endDoubt(report.at);
   }
 
   /**
@@ -409,7 +409,7 @@ export class LevelHistory {
   /** The request without a response, if it would have led to a state that was not yet seen at `notBefore`. */
   #unconfirmedFor(state: ConfigValue, notBefore: PacketPosition): Cause | null {
     const cause = this.#unconfirmed;
-    if (cause === null || elapsed(cause.write.last, notBefore) > MAX_LAG_MILLIS) return null;
+    if (cause === null || elapsed(cause.write.answeredAt, notBefore) > MAX_LAG_MILLIS) return null;
     const result = { ...afterEdit(this.#resource, cause.edit, this.state), source: null };
     return matches(result, state) && (state.isSet || this.state.isSet !== false) ? cause : null;
   }
@@ -440,10 +440,10 @@ export class LevelHistory {
       by,
       edit: cause?.edit ?? null,
       inherited: NONE,
-      at: by?.first ?? notAfter,
+      at: by?.sentAt ?? notAfter,
       server,
-      notBefore: by?.first ?? notBefore,
-      notAfter: by && isAfter(by.first, notAfter) ? by.last : notAfter,
+      notBefore: by?.sentAt ?? notBefore,
+      notAfter: by && isAfter(by.sentAt, notAfter) ? by.answeredAt : notAfter,
       evidence: given === null && by?.errorCode === 0 ? ['accepted', evidence] : ONLY[evidence],
       broker: null,
       contradictedAt: null,
@@ -457,7 +457,7 @@ export class LevelHistory {
     };
     this.#changes.push(change);
     this.#current = { ...report, server };
-    this.#endDoubt(by?.first ?? notAfter);
+    this.#endDoubt(by?.sentAt ?? notAfter);
     [this.#deletedAt, this.#unordered] = [null, []];
     [this.#unconfirmed, this.#wasStated, this.#isStated] = [null, this.#isStated, !report.isInferred];
     return change;

@@ -78,7 +78,7 @@ function candidatesIn({ writes, deletions, records }: ConfigResource, servers: C
 /** The {@link LOOK_BACK} requests around the time of a record. `sources` are in order of time. */
 function around<Item extends Source>(record: LogRecord, sources: readonly Item[] = []): Item[] {
   const at = writtenAt(record);
-  const index = countWhile(sources, ({ write }) => !isAfter(write.first, at));
+  const index = countWhile(sources, ({ write }) => !isAfter(write.sentAt, at));
   return sources.slice(Math.max(0, index - LOOK_BACK / 2), index + LOOK_BACK / 2);
 }
 
@@ -92,13 +92,13 @@ function mayGive(edit: ConfigEdit, value: string | null): boolean {
  * clock even in a merged capture.
  */
 function wasFetchedBefore({ fetch }: LogRecord, { server, forwardedIn }: ConfigWrite): boolean {
-  return forwardedIn?.capture === fetch.last.capture && server.host === fetch.client.host && isAfter(forwardedIn, fetch.last);
+  return forwardedIn?.capture === fetch.answeredAt.capture && server.host === fetch.client.host && isAfter(forwardedIn, fetch.answeredAt);
 }
 
 /** The record's own timestamp counts too: {@link writtenAt} is too late if the capture has no record that was fetched at once. */
-function gapBetween({ first, last }: ConfigWrite, record: LogRecord): number {
+function gapBetween({ sentAt, answeredAt }: ConfigWrite, record: LogRecord): number {
   const [estimated = 0, stated = 0] = [writtenAt(record), record.at].map(
-    (at) => Math.min(elapsed(first, at), 0) + Math.max(elapsed(last, at), 0) || 0,
+    (at) => Math.min(elapsed(sentAt, at), 0) + Math.max(elapsed(answeredAt, at), 0) || 0,
   );
   return Math.abs(stated) < Math.abs(estimated) ? stated : estimated;
 }
@@ -131,14 +131,14 @@ function plausibilityAmong(pairs: readonly Match[]): (match: Match) => boolean {
     const start = countWhile(sorted, (other) => other.gapMillis < gapMillis - JITTER_MILLIS);
     return sorted
       .slice(start, start + LOOK_BACK)
-      .some((other) => other.gapMillis <= gapMillis + JITTER_MILLIS && compareTimes(other.write.first, write.first) !== 0);
+      .some((other) => other.gapMillis <= gapMillis + JITTER_MILLIS && compareTimes(other.write.sentAt, write.sentAt) !== 0);
   };
 }
 
 /** Equal records get their requests in order. With an offset between the clocks, the nearest request may be that of the next record. */
 function assignInOrder(matches: readonly Match[]): void {
   const records = matches.map(({ record }) => record).sort((one, other) => (one.offset ?? 0) - (other.offset ?? 0));
-  const sources = matches.toSorted((one, other) => compareTimes(one.write.first, other.write.first));
+  const sources = matches.toSorted((one, other) => compareTimes(one.write.sentAt, other.write.sentAt));
   for (const [index, record] of records.entries()) {
     const { write, edit } = sources[index] as Source;
     [record.request, record.edit] = [write, edit];

@@ -147,7 +147,7 @@ class Replayer {
   #apply(update: Update, next: Update | undefined): void {
     const { kind, write, records, at } = update;
     if (kind === 'deletion') {
-      this.#deletionSeen = write?.last ?? null;
+      this.#deletionSeen = write?.answeredAt ?? null;
       if (next?.kind !== 'creation') this.#deleted(timeOf(update));
       return;
     }
@@ -155,7 +155,7 @@ class Replayer {
     const recorded = new Set(records.map(({ key }) => key));
     if (write !== null) {
       this.#written(write, recorded);
-      if (kind === 'alteration' && records.length === 0 && this.#mayBeToOldTopic(write)) this.#deleted(write.last);
+      if (kind === 'alteration' && records.length === 0 && this.#mayBeToOldTopic(write)) this.#deleted(write.answeredAt);
     } else if (kind === 'creation') {
       const [first] = records;
       for (const key of [...this.#overridden]) if (!recorded.has(key)) this.#logged(key, { ...first, key, value: null }, at);
@@ -164,9 +164,9 @@ class Replayer {
   }
 
   /** Whether a write may have come before a deletion whose time is uncertain, or is by the clock of another capture. */
-  #mayBeToOldTopic({ first }: ConfigWrite): boolean {
+  #mayBeToOldTopic({ sentAt }: ConfigWrite): boolean {
     const deleted = this.#deletionSeen;
-    return this.#isBeingRecreated || (deleted !== null && deleted.capture !== first.capture && leastElapsed(deleted, first) <= 0);
+    return this.#isBeingRecreated || (deleted !== null && deleted.capture !== sentAt.capture && leastElapsed(deleted, sentAt) <= 0);
   }
 
   recreationBegan(at: PacketPosition): void {
@@ -192,13 +192,13 @@ class Replayer {
 
   /** Applies the edits of a request, except those that its records have already given. */
   #written(write: ConfigWrite, recorded: ReadonlySet<string | null>): void {
-    const { edits, created, server, last: at } = write;
+    const { edits, created, server, answeredAt: at } = write;
     const isApplied = isAccepted(write) || recorded.size > 0;
     const named = new Set(edits.map(({ key }) => key));
     const others = replacesAll(write) ? [...this.#overridden].filter((key) => !named.has(key)) : [];
     for (const edit of [...edits, ...others.map(leftOut)].filter(({ key }) => !recorded.has(key))) {
       this.#mentioned.add(edit.key);
-      this.#followAncestors(edit.key, write.first);
+      this.#followAncestors(edit.key, write.sentAt);
       this.#update(edit.key, ({ history }) => (isApplied ? history.accepted({ write, edit }) : history.mayHaveChanged({ write, edit })));
     }
     if (!replacesAll(write) || !isApplied) return;

@@ -56,7 +56,7 @@ export function stepsBetween(resource: Resource, chain: readonly Level[], earlie
   let since = earlier.at;
   return steps.map(({ from, to, cause }, index) => {
     const isLast = index === steps.length - 1;
-    const sent = cause?.change.by?.first;
+    const sent = cause?.change.by?.sentAt;
     // A request dates a step if the broker was late in applying it, or if nothing suggests that the old value ended earlier.
     const before = sent && (valueAt(justBefore(sent), false) ?? (events.length > steps.length ? null : from));
     const isDated = sent && !isNewTopic && (isAfter(since, sent) || (before && isSameInEffect(before, from)));

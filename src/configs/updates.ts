@@ -28,7 +28,7 @@ export function updatesOf(resource: ConfigResource): Update[] {
   const recorded = new Set(logged.map(({ write }) => write));
   const requested = [...resource.writes, ...resource.deletions]
     .filter((write) => mayBeApplied(write) && !recorded.has(write))
-    .map((write): Update => ({ kind: kindOf(write), at: write.first, write, records: [] }));
+    .map((write): Update => ({ kind: kindOf(write), at: write.sentAt, write, records: [] }));
   const updates = [...logged, ...requested].sort((one, other) => compareTimes(one.at, other.at));
   if (logged.length > 0) for (const index of updates.keys()) moveBeforeConcurrentWrite(updates, index);
   return updates;
@@ -52,14 +52,14 @@ export function unseenRecreations(resource: ConfigResource): Recreation[] {
     return !events
       .slice(Math.max(0, count - 2), count)
       .some(({ kind, at, write }) =>
-        kind === 'deletion' ? !(elapsed(at, first) > PROPAGATION_MILLIS) : isAfter(write?.last ?? at, first),
+        kind === 'deletion' ? !(elapsed(at, first) > PROPAGATION_MILLIS) : isAfter(write?.answeredAt ?? at, first),
       );
   });
 }
 
 /** The time to show for an update: that of its request, or else of its first record. */
 export function timeOf({ write, records }: Update): PacketPosition {
-  return write === null ? records[0].at : write.first;
+  return write === null ? records[0].at : write.sentAt;
 }
 
 /** The state in which an update leaves a key, whatever it was before. Null if it doesn't affect the key, or deletes the topic. */
@@ -87,7 +87,7 @@ function loggedUpdates(all: readonly LogRecord[]): Update[] {
   return Array.from(operations.values(), (entries): Update => {
     const records = entries.map(([, record]) => record) as NonEmpty<LogRecord>;
     const [{ request: write, key, isOfCreation }] = records;
-    const time = write?.first ?? writtenAt(records[0]);
+    const time = write?.sentAt ?? writtenAt(records[0]);
     const at = previous !== null && isAfter(previous, time) ? previous : time;
     previous = at;
     if (write !== null) return { kind: kindOf(write), at, write, records };
@@ -111,7 +111,7 @@ function moveBeforeConcurrentWrite(updates: Update[], index: number): void {
     .reverse();
   const record = concurrent?.records.find(differs);
   if (!concurrent || !record?.run || older?.records.some(differs)) return;
-  if (isAfter(write.last, record.run.last) || elapsed(concurrent.at, write.first) > MAX_LAG_MILLIS) return;
+  if (isAfter(write.answeredAt, record.run.last) || elapsed(concurrent.at, write.sentAt) > MAX_LAG_MILLIS) return;
   const place = updates.lastIndexOf(concurrent, index);
   updates.copyWithin(place + 1, place, index);
   updates[place] = { ...update, at: concurrent.at };

@@ -33,7 +33,7 @@ export function replacesAll({ apiKey }: ConfigWrite): boolean {
  */
 export function allDescriptions(resource: ConfigResource): ResourceDescription[] {
   const created = resource.writes.flatMap((write) => {
-    const { server, created: configs, last, client } = write;
+    const { server, created: configs, answeredAt, client } = write;
     if (configs === null || !isAccepted(write)) return [];
     const isComplete = listsAllKeys(resource, configs);
     return {
@@ -42,8 +42,8 @@ export function allDescriptions(resource: ConfigResource): ResourceDescription[]
       isComplete,
       absentKeys: [],
       isOfController: true,
-      first: last,
-      last,
+      first: answeredAt,
+      last: answeredAt,
       clientId: client.id,
       count: 1,
       otherClients: null,

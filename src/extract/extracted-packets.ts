@@ -26,7 +26,7 @@ interface ExtractedConnection {
   first: PacketPosition;
   last: PacketPosition;
   /** The first packet of the last selected request, and whether that packet has been extracted. */
-  lastRequest: PacketPosition;
+  lastRequestAt: PacketPosition;
   isWritten: boolean;
   /** The packet that ended the connection; null if the first pass saw none. */
   end: PacketPosition | null;
@@ -60,7 +60,7 @@ export class ExtractedPackets {
     const last = response?.last ?? response?.first ?? request.last ?? request.first;
     if (isLater(extracted.first, request.first)) extracted.first = request.first;
     if (isLater(last, extracted.last)) extracted.last = last;
-    extracted.lastRequest = request.first;
+    extracted.lastRequestAt = request.first;
     const { requests, responses } = extracted;
     const { headerBytes = 0 } = connection;
     if (headerBytes > 0 && requests.firstSeq === null && request.seq !== null)
@@ -86,7 +86,7 @@ export class ExtractedPackets {
     const connection = ownerOf(segment, source, ours);
     if (connection === undefined || this.#isIgnoredReset(connection, segment)) return null;
     const taken = connection.takesAllPackets ? { note: null } : selectParts(connection, segment, connection.client === source);
-    if (taken !== null) for (const each of ours) each.isWritten ||= isSamePacket(segment.packet, each.lastRequest);
+    if (taken !== null) for (const each of ours) each.isWritten ||= isSamePacket(segment.packet, each.lastRequestAt);
     return taken;
   }
 
@@ -107,7 +107,7 @@ export class ExtractedPackets {
     const { stream, client, tls, opened = at } = connection;
     const made: ExtractedConnection = {
       ...{ client, servers, stream, takesAllPackets: tls !== undefined, isOpen: false, isCurrent: true, isWritten: false, end: null },
-      ...{ requests: new ExtractedDirection(), responses: new ExtractedDirection(), first: opened, last: at, lastRequest: at },
+      ...{ requests: new ExtractedDirection(), responses: new ExtractedDirection(), first: opened, last: at, lastRequestAt: at },
     };
     this.#connections.set(connection, made);
     const clientPort = Number(portOf(client));

@@ -98,11 +98,11 @@ export class Describer {
     let peer = this.#peers.get(connection);
     if (peer === undefined || peer.clientId !== clientId) {
       const client = clientKey ?? clientIdentity(clientId && term(utf8Text(clientId)), clientHostOf(connection));
-      peer = { client, clientId, firstRequest: first, lastRequest: first };
+      peer = { client, clientId, firstRequestAt: first, lastRequestAt: first };
       this.#peers.set(connection, peer);
     }
     peer.client = clientKey ?? peer.client;
-    peer.lastRequest = first;
+    peer.lastRequestAt = first;
     return peer;
   }
 }

@@ -10,8 +10,8 @@ export interface Peer {
   /** A key for the client. */
   client: string;
   readonly clientId: Uint8Array | null;
-  readonly firstRequest: PacketPosition;
-  lastRequest: PacketPosition;
+  readonly firstRequestAt: PacketPosition;
+  lastRequestAt: PacketPosition;
 }
 
 /** A contiguous range of offsets that a connection has fetched: from `first` up to, but not including, `next`. */
@@ -82,7 +82,7 @@ export class RecordRepeats {
     const clientKey = `${peer.client} ${partition} ${topic}`;
     const earlier = this.#delivered.get(clientKey);
     const delivered =
-      earlier && !isLater(earlier.peer.lastRequest, peer.firstRequest)
+      earlier && !isLater(earlier.peer.lastRequestAt, peer.firstRequestAt)
         ? { ...earlier, peer, latest: earlier.next }
         : { peer, first: -1, next: -1, latest: -1 };
     this.#delivered.set(key, delivered, PEER_BYTES);

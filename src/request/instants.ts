@@ -1,6 +1,7 @@
 import { captureName } from '../contract/capture-name.ts';
 import type { PacketRef } from '../contract/rows.ts';
 import { nanosBetween, type PacketPosition, type PacketTime } from '../pipeline/capture/packet.ts';
+import type { RequestInfo } from './request-info.ts';
 
 /** Whether one packet came after another: by their times, or by their numbers where a time is missing. */
 export function isAfter(one: PacketPosition, other: PacketPosition): boolean {
@@ -14,9 +15,14 @@ export function compareTimes(one: PacketPosition, other: PacketPosition): number
   return isAfter(one, other) ? 1 : isAfter(other, one) ? -1 : 0;
 }
 
+type Started = Pick<Span, 'first'> | Pick<RequestInfo, 'sentAt'>;
+
+const startOf = (item: Started | PacketPosition) => ('first' in item ? item.first : 'sentAt' in item ? item.sentAt : item);
+const endOf = (item: Span | RequestInfo | PacketPosition) => ('last' in item ? item.last : 'answeredAt' in item ? item.answeredAt : item);
+
 /** Sorts items in place by the time of their first packet. Items with the same time keep their order. */
-export function inOrder<Item extends { readonly first: PacketPosition }>(items: Item[]): Item[] {
-  return items.sort((one, other) => compareTimes(one.first, other.first));
+export function inOrder<Item extends Started>(items: Item[]): Item[] {
+  return items.sort((one, other) => compareTimes(startOf(one), startOf(other)));
 }
 
 /** Makes the references to packets in output rows. A reference includes the capture's name if several captures are read. */
@@ -44,13 +50,11 @@ export interface Span {
   readonly last: PacketPosition;
 }
 
-/** From the earliest to the latest of some spans or packets; there must be at least one. */
-export function spanOf(items: readonly (Span | PacketPosition)[]): Span {
-  const firsts = items.map((item) => ('first' in item ? item.first : item));
-  const lasts = items.map((item) => ('last' in item ? item.last : item));
+/** From the earliest to the latest of some spans, requests or packets; there must be at least one. */
+export function spanOf(items: readonly (Span | RequestInfo | PacketPosition)[]): Span {
   return {
-    first: firsts.reduce((one, other) => (isAfter(one, other) ? other : one)),
-    last: lasts.reduce((one, other) => (isAfter(other, one) ? other : one)),
+    first: items.map(startOf).reduce((one, other) => (isAfter(one, other) ? other : one)),
+    last: items.map(endOf).reduce((one, other) => (isAfter(other, one) ? other : one)),
   };
 }
 

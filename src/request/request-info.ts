@@ -29,8 +29,8 @@ export interface RequestInfo {
   readonly server: Server;
   readonly apiKey: number;
   /** The first byte of the request. */
-  readonly first: PacketPosition;
-  /** The last byte of the response; the same object as `first` if the capture lacks it. */
-  readonly last: PacketPosition;
+  readonly sentAt: PacketPosition;
+  /** The last byte of the response; the same object as `sentAt` if the capture lacks it. */
+  readonly answeredAt: PacketPosition;
   readonly responseState: ResponseState;
 }

@@ -12,8 +12,8 @@ const request = {
   principal: null,
   server: new Server('10.0.0.1:9092'),
   apiKey: 0,
-  first: at,
-  last: at,
+  sentAt: at,
+  answeredAt: at,
   responseState: 'answered',
 } as const;
 

@@ -41,7 +41,7 @@ export function describedTopicsOf(model: Model, member: Member): MemberTopics | 
   const description = descriptions(model).get(groupOfMember(model, member));
   if (description === undefined) return undefined;
   const { members, request, confirmed } = description;
-  const changes = [member.assignment?.since, model.groups.participants.of(member)?.request.last];
+  const changes = [member.assignment?.since, model.groups.participants.of(member)?.request.answeredAt];
   if (changes.some((at) => at && isAfter(at, confirmed))) return undefined;
   const [described] = interned(membersById(model), description, () => indexed(members, ({ memberId }) => memberId)).get(member.id) ?? [];
   return described && { ...described, request };

@@ -156,10 +156,10 @@ export const unreadData = derived((model): readonly Unread[] => {
 const byEndpoints = derived((model) => indexed(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
 
 /** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
-export function connectionOf(model: Model, { endpoint, server, first }: RequestInfo): Connection | undefined {
+export function connectionOf(model: Model, { endpoint, server, sentAt }: RequestInfo): Connection | undefined {
   return byEndpoints(model)
     .get(`${endpoint} ${server}`)
-    ?.findLast((connection) => !isAfter(connection.first, first));
+    ?.findLast((connection) => !isAfter(connection.first, sentAt));
 }
 
 export function speaksPlaintextKafka({ servers }: Model, server: Server): boolean {

@@ -88,19 +88,19 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
 
   #observations(target: Target, id: string): Period<Target, Entry>[] {
     const changes = (this.#changes.get(id) ?? []).map((change) => {
-      const { first } = change.request;
-      return { ...change, isChange: true, first, last: first };
+      const { sentAt } = change.request;
+      return { ...change, isChange: true, first: sentAt, last: sentAt };
     });
     const listed = this.listings
       .filter(({ filter, byId }) => byId.has(id) || this.#kind.selects(filter, target))
-      .flatMap(({ request, latest, byId }) =>
-        [request, latest].map((each) => ({
+      .flatMap(({ request, lastRequest, byId }) =>
+        [request, lastRequest].map((each) => ({
           target,
           entry: byId.get(id) ?? null,
           request: each,
           isChange: false,
-          first: each.last,
-          last: each.last,
+          first: each.answeredAt,
+          last: each.answeredAt,
         })),
       );
     return [...changes, ...listed].sort((one, other) => compareTimes(one.first, other.first));

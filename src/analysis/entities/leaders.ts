@@ -54,27 +54,27 @@ export function leaderStates(model: Model, listed: readonly ListedState[], signs
  * Whether a former leader may have served these requests before it learned of its successor. After a freeze it acknowledges all the
  * requests with acks=1 that had queued up.
  */
-function mayBeUnaware({ kind, first, last }: Service, current: LeaderState): boolean {
-  return leastElapsed(kind === 'acks=1' ? first.last : current.since, last) < STALE_MILLIS;
+function mayBeUnaware({ kind, firstRequest, last }: Service, current: LeaderState): boolean {
+  return leastElapsed(kind === 'acks=1' ? firstRequest.answeredAt : current.since, last) < STALE_MILLIS;
 }
 
 /** Whether the server only responded late to requests that had queued up, as after a freeze that began before the capture. */
-function isBacklog({ first, last }: Service): boolean {
-  return elapsed(first.first, first.last) > STALE_MILLIS && elapsed(first.last, last) < STALE_MILLIS;
+function isBacklog({ firstRequest, last }: Service): boolean {
+  return elapsed(firstRequest.sentAt, firstRequest.answeredAt) > STALE_MILLIS && elapsed(firstRequest.answeredAt, last) < STALE_MILLIS;
 }
 
 /** A served request counts from when it was sent, since its response may come long after the broker has lost the partition. */
 function claimsOf(model: Model, sign: LeaderSign): LeaderState[] {
-  const { server, first, last } = sign.first;
+  const { server, sentAt, answeredAt } = sign.firstRequest;
   const claim = (leader: number, leaderEpoch: number, since: PacketPosition): LeaderState => {
     return { leader, leaderEpoch, isr: [], replicas: [], since, server, sign };
   };
-  if (sign.kind === 'named') return [claim(sign.leader, sign.leaderEpoch, last)];
+  if (sign.kind === 'named') return [claim(sign.leader, sign.leaderEpoch, answeredAt)];
   const { nodeId } = brokerAt(model, server);
   // A listener that no broker advertises, or that several do, may be a proxy that accepts records for any leader.
   const isBroker =
     sign.kind === 'follower' || (isAdvertised(model, server) && !model.bootstraps.sharedAddresses.get(server, server.address));
   if (nodeId === null || !isBroker) return [];
   // A leader that is cut off from its cluster goes on accepting acks=1, so the end of such a period proves nothing.
-  return (sign.kind === 'acks=1' ? [first] : [first, sign.last]).map((since) => claim(nodeId, -1, since));
+  return (sign.kind === 'acks=1' ? [sentAt] : [sentAt, sign.last]).map((since) => claim(nodeId, -1, since));
 }

@@ -59,7 +59,7 @@ function lossesIn(model: Model, truncated: TruncatedLeadership): Loss[] {
   const retries = nearby
     .filter((each) => !each.isKnownFromFetches || isLater(each, leadership))
     .flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newest));
-  const acknowledgedBy = brokerAt(model, leadership.first.server);
+  const acknowledgedBy = brokerAt(model, leadership.firstRequest.server);
   return leadership.ranges.flatMap((range): Loss | [] => {
     const verdict = verdicts.find((each) => isCutOff(range, each));
     // A mock broker may give every batch the same offset, so a single batch needs a cause.
@@ -94,7 +94,7 @@ function topicAfter(model: Model, truncated: TruncatedLeadership, truncation: Tr
  * its broker may have become the leader again.
  */
 function isCutOff({ from, to, request }: OffsetRange, { offset, proof, successor }: Truncation): boolean {
-  return to > offset && (successor === null || from < successor.to || !isAfter(request.first, proof.last));
+  return to > offset && (successor === null || from < successor.to || !isAfter(request.sentAt, proof.answeredAt));
 }
 
 /** A log keeps only whole batches (`LogSegment.truncateTo`). */
@@ -104,19 +104,22 @@ function firstCutOffset({ from, checksum }: OffsetRange, truncatedAt: number): n
 
 /** Whether the producer closed the connection before the response, which therefore acknowledged nothing. */
 function isAbandoned({ connection, request }: OffsetRange): boolean {
-  return connection?.closing?.by === 'client' && isAfter(request.last, connection.closing.at);
+  return connection?.closing?.by === 'client' && isAfter(request.answeredAt, connection.closing.at);
 }
 
 /** Whether the producer may have timed out: the response was late, and the producer sent nothing more on that connection. */
 function mayHaveTimedOut({ connection, request }: OffsetRange): boolean {
-  return elapsed(request.first, request.last) >= MIN_TIMEOUT_MILLIS && !(connection && isAfter(connection.latestRequest, request.last));
+  return (
+    elapsed(request.sentAt, request.answeredAt) >= MIN_TIMEOUT_MILLIS &&
+    !(connection && isAfter(connection.lastRequestAt, request.answeredAt))
+  );
 }
 
 /** Whether `copy` may be a retry of `range`. A producer retries on a new connection, and after a timeout librdkafka builds new batches. */
 function isRetry(copy: OffsetRange, range: OffsetRange): boolean {
   if (!shareTimestamps(copy, range) || copy.isMarker || copy.connection === range.connection) return false;
   if (copy.connection === null) return copy.checksum === range.checksum ? copy.checksum !== null : mayHaveTimedOut(range);
-  if (copy.request.client !== range.request.client || !isAfter(copy.request.first, range.request.first)) return false;
+  if (copy.request.client !== range.request.client || !isAfter(copy.request.sentAt, range.request.sentAt)) return false;
   return copy.checksum === null ? copy.request.server !== range.request.server : copy.checksum === range.checksum || mayHaveTimedOut(range);
 }
 
@@ -136,7 +139,7 @@ function isSameTopic(model: Model, truncated: TruncatedLeadership, truncation: T
   if (isNewTopic(model, truncated, truncation)) return false;
   if (isLaterEpoch(successor.listedEpoch) || hasStopped(former, proof)) return true;
   const broker = brokerAt(model, proof.server);
-  if (broker === brokerAt(model, former.first.server)) return false;
+  if (broker === brokerAt(model, former.firstRequest.server)) return false;
   if (wasOutsideIsr(model, truncated.partition, broker, proof)) return true;
   // Any leader change can lose what was written with acks=1, but only at the end of the log. Without a later epoch, the successor must
   // have at least half of the log.
@@ -154,32 +157,36 @@ function isTopicIdUnchanged(
   proof: RequestInfo,
 ): boolean {
   const { topicId, epoch } = leadership;
-  if (topicId === null || nearby.some((each) => each.topicId === topicId && isAfter(each.last.first, proof.first))) return true;
+  if (topicId === null || nearby.some((each) => each.topicId === topicId && isAfter(each.lastRequest.sentAt, proof.sentAt))) return true;
   return !lacksBytes(model) && topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
 }
 
 /** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */
 function isNewTopic(model: Model, { partition: { topic }, leadership }: TruncatedLeadership, { proof, successor }: Truncation): boolean {
-  const { topicId, first, end } = leadership;
+  const { topicId, firstRequest, end } = leadership;
   if (topicId === null ? end?.errorCode === UNKNOWN_TOPIC && !hasStopped(leadership, proof) : topicId !== topic.id) return true;
-  if (successor?.epoch === 0 && brokerAt(model, proof.server) !== brokerAt(model, first.server)) return true;
+  if (successor?.epoch === 0 && brokerAt(model, proof.server) !== brokerAt(model, firstRequest.server)) return true;
   const deletions = operationsOnTopic(model, topic, 'topic-deleted');
-  return deletions.some(({ request }) => isAfter(request.first, first.first) && isAfter(proof.last, request.first));
+  return deletions.some(({ request }) => isAfter(request.sentAt, firstRequest.sentAt) && isAfter(proof.answeredAt, request.sentAt));
 }
 
 /** Whether the broker closed a producer's connection between the last write and the proof, and not because it was idle. */
-function hasStopped({ ranges, last }: Leadership, proof: RequestInfo): boolean {
+function hasStopped({ ranges, lastRequest }: Leadership, proof: RequestInfo): boolean {
   return ranges.some(({ connection }) => {
     if (connection?.closing?.by !== 'server') return false;
-    const { latestRequest, closing } = connection;
-    return isAfter(closing.at, last.first) && isAfter(proof.last, closing.at) && !(elapsed(latestRequest, closing.at) >= IDLE_MILLIS);
+    const { lastRequestAt, closing } = connection;
+    return (
+      isAfter(closing.at, lastRequest.sentAt) &&
+      isAfter(proof.answeredAt, closing.at) &&
+      !(elapsed(lastRequestAt, closing.at) >= IDLE_MILLIS)
+    );
   });
 }
 
 /** Whether the last ISR that was listed before a broker became the leader lacked that replica. */
 export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Broker, asLeader: RequestInfo): boolean {
   const states = historiesOf(model, partition).flatMap((history) => history.states);
-  const before = states.findLast(({ leader, isr, since }) => leader !== nodeId && isr.length > 0 && isAfter(asLeader.last, since));
+  const before = states.findLast(({ leader, isr, since }) => leader !== nodeId && isr.length > 0 && isAfter(asLeader.answeredAt, since));
   return before?.replicas.some((replica) => replica === nodeId && !before.isr.includes(replica)) ?? false;
 }
 
@@ -204,17 +211,17 @@ export function isRemoved(model: Model, { request, topic, partition: index, base
       range.request.server === request.server &&
       baseOffset >= range.from &&
       baseOffset < range.to &&
-      !isAfter(request.first, range.request.first),
+      !isAfter(request.sentAt, range.request.sentAt),
   );
 }
 
 /** Whether a leader change may have removed one of two acknowledged copies of a batch, although the capture doesn't show it. */
 export function mayBeRemoved(model: Model, original: Produced, retry: Produced): boolean {
   if (original.acks === ACKS_ALL) return false;
-  const { server, last } = retry.request;
+  const { server, answeredAt } = retry.request;
   if (brokerAt(model, original.request.server) !== brokerAt(model, server)) return true;
   return (model.traffic.logOf(retry)?.history?.leaderships ?? []).some(({ end }) => {
-    const millis = end?.errorCode && end.request.server === server ? elapsed(last, end.request.last) : Number.NaN;
+    const millis = end?.errorCode && end.request.server === server ? elapsed(answeredAt, end.request.answeredAt) : Number.NaN;
     return millis >= 0 && millis < REQUEST_TIMEOUT_MILLIS;
   });
 }

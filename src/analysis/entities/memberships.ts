@@ -17,7 +17,7 @@ export interface Membership {
   /** The past and present members, in the order in which they appeared. */
   readonly members: NonEmpty<Member>;
   /** The last request of a member. */
-  readonly latest: RequestInfo;
+  readonly lastRequest: RequestInfo;
   /** Each member in each rebalance. */
   readonly participants: readonly Participant[];
   /** When each rebalance was completed, in order of time. */
@@ -32,16 +32,18 @@ export const memberships = derived((model): ReadonlyMap<Group, Membership> => {
   const byGroup = indexed(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
   const all = new Map<Group, Membership>();
   for (const [group, members] of indexed(model.groups.members(), (member) => groupOfMember(model, member))) {
-    const { latest } = members.reduce((one, other) => (isAfter(other.latest.last, one.latest.last) ? other : one));
+    const { lastRequest } = members.reduce((one, other) =>
+      isAfter(other.lastRequest.answeredAt, one.lastRequest.answeredAt) ? other : one,
+    );
     const participants = byGroup.get(group) ?? [];
     const rebalancedAt = completedRebalances(participants);
-    all.set(group, { group, members, latest, participants, rebalancedAt, rebalances: countedSpan(rebalancedAt) });
+    all.set(group, { group, members, lastRequest, participants, rebalancedAt, rebalances: countedSpan(rebalancedAt) });
   }
   return all;
 });
 
-export function groupOfMember(model: Model, { groupId, latest }: Member): Group {
-  return groupAt(model, groupId, latest.server);
+export function groupOfMember(model: Model, { groupId, lastRequest }: Member): Group {
+  return groupAt(model, groupId, lastRequest.server);
 }
 
 /** The past and present members of a group, in the order in which they appeared. */
@@ -53,7 +55,8 @@ export function membersOf(model: Model, group: Group): readonly Member[] {
 const clientsInGroups = derived((model) => {
   const pairs = new Set<string>();
   for (const { group, members } of memberships(model).values())
-    for (const { request, latest } of members) for (const { client } of [request, latest]) pairs.add(`${client.serial} ${group.serial}`);
+    for (const { request, lastRequest } of members)
+      for (const { client } of [request, lastRequest]) pairs.add(`${client.serial} ${group.serial}`);
   return pairs;
 });
 
@@ -64,8 +67,8 @@ export function isMemberOf(model: Model, client: Client, group: Group): boolean 
 
 /** Whether a member left, was removed, or was silent for longer than its session timeout while the group went on. */
 export function isGone(model: Model, member: Member): boolean {
-  const { latest = member.latest } = memberships(model).get(groupOfMember(model, member)) ?? {};
-  return member.end !== null || elapsed(member.latest.last, latest.last) > member.sessionTimeoutMillis;
+  const { lastRequest = member.lastRequest } = memberships(model).get(groupOfMember(model, member)) ?? {};
+  return member.end !== null || elapsed(member.lastRequest.answeredAt, lastRequest.answeredAt) > member.sessionTimeoutMillis;
 }
 
 /**
@@ -90,7 +93,7 @@ export function effectiveRebalances({ participants }: Membership): CountedSpan |
 /** A rebalance is complete with the first response that has its generation. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
-  return Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ request }]) => request.last).sort(compareTimes);
+  return Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ request }]) => request.answeredAt).sort(compareTimes);
 }
 
 export function countedSpan(times: readonly PacketPosition[]): CountedSpan | null {

@@ -27,7 +27,7 @@ const abortedWritesIn = derived((model) =>
  */
 export function abortedRecordsRead(model: Model, { request, partition, since, firstOffset, furthest }: FetchPosition): number {
   // The offsets that a consumer has skipped are not known.
-  if (firstOffset < 0 || since !== request.first) return 0;
+  if (firstOffset < 0 || since !== request.sentAt) return 0;
   return sumOf(abortedWritesIn(model).get(partition) ?? [], (write) => {
     const unread = Math.max(0, firstOffset - write.firstOffset) + Math.max(0, write.nextOffset - furthest);
     return Math.max(0, write.records - unread);
@@ -45,10 +45,10 @@ export function skewedRecordsOf(model: Model) {
  */
 export const duplicatesOf = derived((model) => {
   // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
-  const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, request }) => (login === 'expired' ? request.first : [])));
+  const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, request }) => (login === 'expired' ? request.sentAt : [])));
   const repeats = model.producers.repeats
     .all()
-    .filter(({ original }) => !ignored.has(original.request.first))
+    .filter(({ original }) => !ignored.has(original.request.sentAt))
     .filter(({ original, retry }) => !isRemoved(model, original) && !isRemoved(model, retry))
     .map(({ original, retry, isProven: areAcknowledged }) => {
       const isProven = areAcknowledged && !mayBeRemoved(model, original, retry);
@@ -61,7 +61,7 @@ export const duplicatesOf = derived((model) => {
       batches: batches.length,
       records: sumOf(group, ({ retry }) => retry.batches.records),
       distinctRecords: sumOf(batches, ([{ retry }]) => retry.batches.records),
-      latest: (group.at(-1) ?? group[0]).retry.request,
+      lastRequest: (group.at(-1) ?? group[0]).retry.request,
     };
   });
 });

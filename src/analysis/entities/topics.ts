@@ -227,11 +227,11 @@ const likelyTopics = derived((model) => {
   const unnamed = allFlows(model).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
   if (unnamed.length === 0) return likely;
   const commits = indexed(model.offsets.all(), ({ committer }) => committer?.client);
-  const members = indexed(model.groups.members(), ({ latest }) => latest.client);
+  const members = indexed(model.groups.members(), ({ lastRequest }) => lastRequest.client);
   for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ request }) => request.client)) {
     const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(model, nameOrId, server));
     const subscribed = (members.get(client) ?? []).flatMap(
-      (member) => model.groups.participants.of(member)?.topics?.map((name) => topicAt(model, name, member.latest.server)) ?? [],
+      (member) => model.groups.participants.of(member)?.topics?.map((name) => topicAt(model, name, member.lastRequest.server)) ?? [],
     );
     const [topic, ...others] = [...new Set(committed.length > 0 ? committed : subscribed)].filter(({ id }) => id === null);
     if (topic !== undefined && others.length + otherFlows.length === 0) likely.set(flow.topic, topic);

@@ -25,7 +25,7 @@ export function plus(one: number | null, other: number | null): number | null {
 }
 
 function later(one: RequestInfo | null, other: RequestInfo | null): RequestInfo | null {
-  return one === null || (other !== null && isAfter(other.last, one.last)) ? other : one;
+  return one === null || (other !== null && isAfter(other.answeredAt, one.answeredAt)) ? other : one;
 }
 
 /** Merges the items that have the same key. The result is in the order of the first item of each key. */

@@ -51,7 +51,7 @@ function truncatedIn(model: Model, { topic, partition: index, leaderships }: Log
   // For each successor, the last leadership that it truncated.
   const formers = new Map(all.flatMap(({ leadership, evidence }) => evidence.map(({ successor }) => [successor, leadership] as const)));
   return all.map(({ leadership, nearby, evidence }) => {
-    const partition = topicAt(model, topic, leadership.first.server).partition(index);
+    const partition = topicAt(model, topic, leadership.firstRequest.server).partition(index);
     const truncations = evidence
       .filter((each) => isOneLog(model, partition, leadership, each))
       .map((each) => ({ ...each, former: (each.successor && formers.get(each.successor)) ?? leadership }));
@@ -76,9 +76,9 @@ function evidenceAgainst(leadership: Leadership, nearby: readonly Leadership[]):
 export function isLater(one: Leadership, other: Leadership): boolean {
   // With another capture's clock, a whole leadership may seem to come later, and so get the wrong epoch.
   if (one.maxTimestamp < other.minTimestamp) return false;
-  const isSameServer = one.first.server === other.first.server && !one.isKnownFromFetches;
+  const isSameServer = one.firstRequest.server === other.firstRequest.server && !one.isKnownFromFetches;
   if (!isSameServer && one.epoch >= 0 && other.epoch >= 0 && one.epoch !== other.epoch) return one.epoch > other.epoch;
-  return isAfter(one.first.first, other.first.first) && isAfter(one.last.first, other.last.first);
+  return isAfter(one.firstRequest.sentAt, other.firstRequest.sentAt) && isAfter(one.lastRequest.sentAt, other.lastRequest.sentAt);
 }
 
 /**
@@ -86,7 +86,7 @@ export function isLater(one: Leadership, other: Leadership): boolean {
  * batches without idempotence count too, even if their timestamps are old.
  */
 function appendedBelow(leadership: Leadership, successor: Leadership): Evidence | undefined {
-  if (!follows(successor.first, leadership.highest)) return undefined;
+  if (!follows(successor.firstRequest, leadership.highest)) return undefined;
   const ranges = successor.ranges.toSorted((one, other) => one.from - other.from);
   const back = ranges.find((range) => goesBack(range, leadership));
   const lowest = back && ranges.find((range) => range === back || range.producerId < 0);
@@ -105,16 +105,16 @@ function overwritten({ ranges, to, epoch }: Leadership, successor: Leadership): 
 }
 
 /** Whether both servers had the same partition, and not topics of the same name in two clusters. */
-function isOneLog(model: Model, { topic, index }: Partition, { last, end }: Leadership, { proof, successor }: Evidence): boolean {
-  if (!mayBeOneCluster(model, last.server, proof.server)) return false;
-  if (last.server === proof.server || topic.isUnnamed) return true;
+function isOneLog(model: Model, { topic, index }: Partition, { lastRequest, end }: Leadership, { proof, successor }: Evidence): boolean {
+  if (!mayBeOneCluster(model, lastRequest.server, proof.server)) return false;
+  if (lastRequest.server === proof.server || topic.isUnnamed) return true;
   const isFollower = proof.client.nodeId !== null;
-  if (isFollower && proof.client.host === last.server.host) return true;
+  if (isFollower && proof.client.host === lastRequest.server.host) return true;
   // Metadata doesn't advertise the listener that followers use.
-  const areAdvertised = isAdvertised(model, last.server) && (isAdvertised(model, proof.server) || isFollower);
-  if (!areAdvertised && isAfter(last.first, proof.last)) return false;
+  const areAdvertised = isAdvertised(model, lastRequest.server) && (isAdvertised(model, proof.server) || isFollower);
+  if (!areAdvertised && isAfter(lastRequest.sentAt, proof.answeredAt)) return false;
   // The cluster of a broker is unknown if it is advertised by host name, or stopped before the first Metadata response.
-  if (isOneCluster(model, last.server, proof.server) || end?.errorCode || successor === null) return true;
+  if (isOneCluster(model, lastRequest.server, proof.server) || end?.errorCode || successor === null) return true;
   const state = topic.stateOf(index);
-  return state !== undefined && state.leaderEpoch !== 0 && proof.client.host === last.client.host;
+  return state !== undefined && state.leaderEpoch !== 0 && proof.client.host === lastRequest.client.host;
 }

@@ -178,6 +178,6 @@ export function atServers(model: Model, servers: readonly Server[]): Required<Pi
 }
 
 /** The first packet of the latest of these requests, for use as a finding's `proof`. */
-export function latestRequest(requests: readonly RequestInfo[]): PacketPosition | null {
-  return requests.length === 0 ? null : spanOf(requests.map(({ first }) => first)).last;
+export function lastRequestAt(requests: readonly RequestInfo[]): PacketPosition | null {
+  return requests.length === 0 ? null : spanOf(requests.map(({ sentAt }) => sentAt)).last;
 }

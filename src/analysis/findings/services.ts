@@ -128,9 +128,9 @@ const groupsByHost = derived((model) => {
   const groups = new Map<string, Set<string>>();
   const add = ({ host }: Client, group: string) => interned(groups, host, () => new Set()).add(group);
   const members = new Set<Client>();
-  for (const { latest, groupId } of model.groups.members()) {
-    add(latest.client, groupId);
-    members.add(latest.client);
+  for (const { lastRequest, groupId } of model.groups.members()) {
+    add(lastRequest.client, groupId);
+    members.add(lastRequest.client);
   }
   for (const client of allClients(model)) {
     const group = members.has(client) ? undefined : JAVA_CONSUMER.exec(client.id ?? '')?.[1];

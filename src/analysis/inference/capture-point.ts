@@ -64,7 +64,7 @@ export const capturePoint = derived((model): CapturePoint | null => {
   const lastStop = outages(model).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage) === broker);
   const groups = groupsSeenAt(model, broker);
   const refusals = indexed(
-    failuresOf(model).filter(({ code, latest }) => code === NOT_COORDINATOR && brokerAt(model, latest.server) === broker),
+    failuresOf(model).filter(({ code, lastRequest }) => code === NOT_COORDINATOR && brokerAt(model, lastRequest.server) === broker),
     ({ group }) => group,
   );
   const stoppedAt = lastStop ? [lastStop.stops[0]?.at ?? lastStop.first] : [];
@@ -89,7 +89,7 @@ function groupsSeenAt(model: Model, broker: Broker): Map<Group, PacketPosition> 
     const known = groups.get(group);
     if (at !== null && brokerAt(model, server) === broker && (known === undefined || isAfter(at, known))) groups.set(group, at);
   };
-  for (const [group, { latest }] of memberships(model)) add(group, latest.server, latest.first);
+  for (const [group, { lastRequest }] of memberships(model)) add(group, lastRequest.server, lastRequest.sentAt);
   for (const [group, { members, request, confirmed }] of descriptions(model)) if (members.length > 0) add(group, request.server, confirmed);
   for (const { group, server, committed } of committedOffsetsOf(model)) add(group, server, committed.seen);
   return groups;
@@ -105,7 +105,7 @@ export function onlyBrokerOf(model: Model, { host }: { readonly host: string }):
 const hostsWithSeveralClientHosts = derived((model) => {
   const requests = [
     ...flowsOf(model).map(({ request }) => request),
-    ...[...model.groups.members()].flatMap(({ request, latest }) => [request, latest]),
+    ...[...model.groups.members()].flatMap(({ request, lastRequest }) => [request, lastRequest]),
     ...committedOffsetsOf(model).flatMap(({ committer }) => committer ?? []),
   ];
   const byHost = [...indexed(requests, ({ server }) => server.host)];

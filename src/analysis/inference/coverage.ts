@@ -35,8 +35,8 @@ export function wouldShow(model: Model, { server, endpoint }: Place, from: Packe
 }
 
 /** Whether the capture would have shown the response to a request. Its size prefix is enough, so a short snapshot length doesn't matter. */
-export function wouldShowResponse(model: Model, { server, endpoint, first }: RequestInfo, to: PacketTime | null): boolean {
-  return !lacksPackets(model) || !hasHole(model, endpoint, server, interval(first, to));
+export function wouldShowResponse(model: Model, { server, endpoint, sentAt }: RequestInfo, to: PacketTime | null): boolean {
+  return !lacksPackets(model) || !hasHole(model, endpoint, server, interval(sentAt, to));
 }
 
 /**
@@ -118,7 +118,7 @@ export const uncapturedPeriods = derived((model) => {
     const holes = new Intervals(connectionsWithHoles.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) =>
       interval(from, to),
     );
-    const waits = new Intervals(late.get(server) ?? [], ({ request }) => interval(request.first, request.last));
+    const waits = new Intervals(late.get(server) ?? [], ({ request }) => interval(request.sentAt, request.answeredAt));
     // If a server's silence contains a TCP gap, the capture missed that period (a rotated file may be missing, for example). The exception
     // is a late response that spans the silence, which proves that the server really was silent.
     const pauses = silences.flatMap(({ from, to }) => {

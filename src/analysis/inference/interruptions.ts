@@ -18,10 +18,10 @@ import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
  * the capture was interrupted after the connection's last packet, the response and the end of the connection may both be missing.
  */
 export function pendingUntil(model: Model, request: RequestInfo): Instant | null {
-  const { server, first } = request;
-  const lastSeen = connectionOf(model, request)?.last ?? first;
+  const { server, sentAt } = request;
+  const lastSeen = connectionOf(model, request)?.last ?? sentAt;
   const likely = nextAfter(likelyInterruptions(model), lastSeen).filter((pause) => respondsAfter(model, server, pause));
-  const ownEnd = model.connections.captureSpans[first.capture]?.last;
+  const ownEnd = model.connections.captureSpans[sentAt.capture]?.last;
   return (
     earliestStart([...nextInterruptions(model, server, lastSeen), ...likely]) ??
     (ownEnd && ifWithinAnother(model, ownEnd)) ??

@@ -4,7 +4,7 @@ import type { Resource } from '../../protocol/decode/resources.ts';
 
 /** The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}. */
 export interface PrioritizedEntry {
-  readonly request?: { readonly first: PacketTime };
+  readonly request?: { readonly sentAt: PacketTime };
   readonly topic?: unknown;
   readonly group?: unknown;
   readonly resource?: Resource | { readonly typeName: string; readonly name: string } | null;

@@ -78,7 +78,7 @@ export class Configs {
   ): void {
     const resource = this.#ensure(named, 'described resources');
     if (resource === null) return;
-    const { server, last: at, client } = request;
+    const { server, answeredAt: at, client } = request;
     const { descriptions, openFrom } = resource;
     const reportedClusterId = this.#brokers.reportedClusterOf(server);
     const open = descriptions
@@ -147,18 +147,18 @@ export class Configs {
   fetchedLog(
     { firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>,
     clusterId: string | null,
-    { last }: RequestInfo,
+    { answeredAt }: RequestInfo,
   ): void {
     const run = this.#runs.get(clusterId);
     if (run === undefined && !this.#reserve('alterations and metadata records', BYTES.record, textLength(clusterId))) return;
-    if (run === undefined || firstOffset > run.nextOffset) this.#runs.set(clusterId, { firstOffset, nextOffset, last });
-    else if (nextOffset > run.nextOffset) [run.nextOffset, run.last] = [nextOffset, last];
+    if (run === undefined || firstOffset > run.nextOffset) this.#runs.set(clusterId, { firstOffset, nextOffset, last: answeredAt });
+    else if (nextOffset > run.nextOffset) [run.nextOffset, run.last] = [nextOffset, answeredAt];
   }
 
   /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
   logged(named: Resource, record: FetchedRecord, clusterId: string | null, fetch: RequestInfo): void {
     const { key, value, isOfCreation, offset, at } = record;
-    const { server, last, client } = fetch;
+    const { server, answeredAt, client } = fetch;
     const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
     const id = offset ?? JSON.stringify([named.type, named.name, key]);
     const resource = log.known.has(id) ? null : this.#ensure(named, 'alterations and metadata records');
@@ -166,7 +166,7 @@ export class Configs {
     if (resource === null || !this.#reserve('alterations and metadata records', BYTES.record + BYTES.change, text)) return;
     this.#logs.set(clusterId, log);
     log.known.add(id);
-    log.skewMillis = Math.min(log.skewMillis, elapsed(at, last));
+    log.skewMillis = Math.min(log.skewMillis, elapsed(at, answeredAt));
     resource.openFrom = resource.descriptions.length;
     const newest = this.#runs.get(clusterId);
     const run = newest && offset !== null && offset >= newest.firstOffset && offset < newest.nextOffset ? newest : null;
@@ -245,7 +245,7 @@ export class Configs {
         .filter(
           ({ from, to, isRefuted }) => !isRefuted && from.apiKey !== CREATE_TOPICS && this.#brokers.isOneCluster(from.server, to.server),
         )
-        .map(({ from, to }) => ({ first: from.last, last: to.last, server: to.server }));
+        .map(({ from, to }) => ({ first: from.answeredAt, last: to.answeredAt, server: to.server }));
     }
   }
 

@@ -90,32 +90,33 @@ export class Failure {
   longestRelapseMillis = 0;
   /** The length of the latest series of errors without a success in between. */
   runCount = 0;
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /** The servers that returned the error too, apart from that of `request`. Null if there are none, which is usual. */
   otherServers: Server[] | null = null;
   #runSince: PacketPosition;
   #failing: Set<number> | null = null;
 
   constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
-    this.request = this.latest = request;
+    this.request = this.lastRequest = request;
     this.code = code;
     this.resource = resource;
     this.details = details;
-    this.longestSince = this.#runSince = request.last;
+    this.longestSince = this.#runSince = request.answeredAt;
   }
 
   get first(): PacketPosition {
-    return this.request.last;
+    return this.request.answeredAt;
   }
 
   get last(): PacketPosition {
-    return this.latest.last;
+    return this.lastRequest.answeredAt;
   }
 
   failed(request: RequestInfo, partitions: readonly number[]): void {
-    if (this.recovered !== null) this.longestRelapseMillis = Math.max(this.longestRelapseMillis, elapsed(this.last, request.last) || 0);
+    if (this.recovered !== null)
+      this.longestRelapseMillis = Math.max(this.longestRelapseMillis, elapsed(this.last, request.answeredAt) || 0);
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
-    if (!isAfter(this.last, request.last)) this.latest = request;
+    if (!isAfter(this.last, request.answeredAt)) this.lastRequest = request;
     if (this.recovered !== null) [this.#runSince, this.runCount, this.recovered] = [this.last, 0, null];
     if (request.server !== this.request.server && !this.otherServers?.includes(request.server))
       this.otherServers = [...(this.otherServers ?? []), request.server];
@@ -123,20 +124,20 @@ export class Failure {
     this.comparableSuccess = null;
     this.count++;
     this.longestCount = Math.max(this.longestCount, ++this.runCount);
-    const millis = elapsed(this.#runSince, request.last);
+    const millis = elapsed(this.#runSince, request.answeredAt);
     if (millis > this.longestMillis) [this.longestMillis, this.longestSince] = [millis, this.#runSince];
     this.#failing = new Set(partitions);
   }
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
   recovers(request: RequestInfo, { partition, group, batchBytes }: Success): boolean {
-    if (this.resource === null && perBrokerApis.has(request.apiKey) && request.server !== this.latest.server) return false;
+    if (this.resource === null && perBrokerApis.has(request.apiKey) && request.server !== this.lastRequest.server) return false;
     // Consumers of different groups may share a client id.
     if (group !== null && this.details.group !== null && group !== this.details.group) return false;
     const isSizeError = sizeErrors.has(this.code);
     if (isSizeError && this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes) this.comparableSuccess ??= request;
     if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
-    this.recovered = request.last;
+    this.recovered = request.answeredAt;
     if (!isSizeError) this.comparableSuccess = request;
     this.#failing = null;
     return true;
@@ -168,7 +169,7 @@ export class Errors extends PerClusterStore {
     const current = this.#current.get(request.server, key) ?? [];
     const latest = current.find((each) => each.code === code && (!this.separatesServers || each.request.server === request.server));
     let failure = latest;
-    if (failure === undefined || elapsed(failure.last, request.first) >= PAUSE_MILLIS) {
+    if (failure === undefined || elapsed(failure.last, request.sentAt) >= PAUSE_MILLIS) {
       if (latest !== undefined) this.#past.push(latest);
       failure = new Failure(request, code, resource, details);
       this.#current.set(request.server, key, current.filter((each) => each !== latest).concat(failure));

@@ -47,7 +47,7 @@ export class ExclusiveIds extends PerClusterStore {
     const key = keyOf(used);
     const known = this.#holders.get(holder.server, key);
     if (known?.holder.endpoint === holder.endpoint) return;
-    const since = known?.holder.client === holder.client ? known.since : holder.first;
+    const since = known?.holder.client === holder.client ? known.since : holder.sentAt;
     this.#holders.set(holder.server, key, { holder, previous: known?.holder, since });
   }
 
@@ -57,14 +57,14 @@ export class ExclusiveIds extends PerClusterStore {
     const holding = this.#holders.get(request.server, key);
     if (holding === undefined) return;
     const { holder: rival, previous, since } = holding;
-    const { client, last } = request;
+    const { client, answeredAt } = request;
     // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
     if (rival.client === client && previous?.endpoint !== request.endpoint) return;
-    const takenAt = rival.client === client ? rival.first : since;
-    const create = () => ({ group, id, request, rival, takenAt, errorCode, count: 0, last });
+    const takenAt = rival.client === client ? rival.sentAt : since;
+    const create = () => ({ group, id, request, rival, takenAt, errorCode, count: 0, last: answeredAt });
     const fencing = this.fencings.ensure(request.server, `${client.serial} ${key}`, create);
     fencing.count++;
-    fencing.last = last;
+    fencing.last = answeredAt;
   }
 }
 

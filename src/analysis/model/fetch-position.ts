@@ -94,7 +94,7 @@ export class FetchPosition {
 
   constructor(request: RequestInfo, topic: string, partition: number, resolution: Resolution) {
     this.request = request;
-    this.since = request.first;
+    this.since = request.sentAt;
     this.nameOrId = topic;
     this.index = partition;
     this.#resolution = resolution;
@@ -132,27 +132,27 @@ export class FetchPosition {
 
   private outOfRange(request: RequestInfo): void {
     const { reset } = this;
-    if (reset?.isOpen) reset.last = request.last;
+    if (reset?.isOpen) reset.last = request.answeredAt;
     else {
       const skippedBefore = reset === null || reset.from < 0 ? 0 : reset.skippedBefore + Math.max(0, reset.to - reset.from);
-      this.reset = { request, from: this.offset, to: -1, logStart: -1, last: request.last, skippedBefore, isOpen: true };
+      this.reset = { request, from: this.offset, to: -1, logStart: -1, last: request.answeredAt, skippedBefore, isOpen: true };
     }
   }
 
   /**
    * Handles a response with records. Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset.
    */
-  private delivered({ request: { last }, batches, highWatermark }: Fetched): void {
+  private delivered({ request: { answeredAt }, batches, highWatermark }: Fetched): void {
     const offset = Math.max(this.offset, batches.firstOffset);
     if (offset === this.reread?.offset) {
       this.reread.count++;
-      this.reread.last = last;
+      this.reread.last = answeredAt;
     } else if (offset < this.deliveredTo) {
       if ((this.reread?.count ?? 0) > (this.longestReread?.count ?? 0)) this.longestReread = this.reread;
-      this.reread = { offset, first: this.behind?.seen ?? last, last, count: 2 };
+      this.reread = { offset, first: this.behind?.seen ?? answeredAt, last: answeredAt, count: 2 };
     }
-    if (this.deliveredTo >= 0 && this.offset > this.deliveredTo) this.since = last;
-    else this.longestPauseMillis = Math.max(this.longestPauseMillis, elapsed(this.behind?.seen ?? last, last) | 0);
+    if (this.deliveredTo >= 0 && this.offset > this.deliveredTo) this.since = answeredAt;
+    else this.longestPauseMillis = Math.max(this.longestPauseMillis, elapsed(this.behind?.seen ?? answeredAt, answeredAt) | 0);
     if (this.deliveredFrom < 0) this.deliveredFrom = offset;
     this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.deliveredFrom));
     if (this.firstOffsetAgain < 0 && this.offsetsAgain > 0) this.firstOffsetAgain = Math.max(offset, this.deliveredFrom);
@@ -160,7 +160,7 @@ export class FetchPosition {
     if (batches.nextOffset >= highWatermark) this.catchUps++;
     this.deliveredTo = batches.nextOffset;
     this.behind ??= new Gauge(this.#resolution);
-    this.behind.set(last, Math.max(0, highWatermark - offset));
+    this.behind.set(answeredAt, Math.max(0, highWatermark - offset));
   }
 
   private stableAt({ request, batches, highWatermark, lastStableOffset: offset }: Fetched, run: SessionRun): void {
@@ -175,7 +175,14 @@ export class FetchPosition {
     }
     const hasReached = Math.max(this.offset, batches.nextOffset) >= offset || (this.offset < 0 && batches.bytes === 0);
     if (offset < 0 || offset >= highWatermark || !hasReached) return;
-    this.wait ??= { offset, first: request.last, until: run, highWatermark, isOver: false, otherMillis: waitMillis(this.longestWait) };
+    this.wait ??= {
+      offset,
+      first: request.answeredAt,
+      until: run,
+      highWatermark,
+      isOver: false,
+      otherMillis: waitMillis(this.longestWait),
+    };
     this.wait.until = run;
     this.wait.highWatermark = highWatermark;
   }

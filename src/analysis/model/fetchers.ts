@@ -65,7 +65,7 @@ export class Fetcher {
 
   constructor(round: FetchRound) {
     this.latest = round;
-    this.run = { previous: round.request.last, last: round.request.last };
+    this.run = { previous: round.request.answeredAt, last: round.request.answeredAt };
     this.text = senderTextLength(round.request);
   }
 
@@ -89,23 +89,23 @@ export class Fetcher {
     const continues = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
     if (!continues) this.run = { previous: this.run.previous, last: this.run.last };
     this.run.previous = this.run.last;
-    this.run.last = request.last;
+    this.run.last = request.answeredAt;
     this.isEmpty = errorCode === 0;
     this.hasRecords = this.hasBacklog = false;
     this.latest = round;
     this.rounds++;
     if (sessionEpoch > 0) this.reusesSessions = true;
     if (round.addsSession) this.sessionsAdded++;
-    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, request.last);
-    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = withOccurrence(this.wrongEpochs, request.last);
+    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, request.answeredAt);
+    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = withOccurrence(this.wrongEpochs, request.answeredAt);
   }
 
   /** Called after all partitions of a response to a consumer have been read. */
   ended(): void {
     if (!this.isEmpty) return;
-    const { last } = this.latest.request;
-    if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, last);
-    this.#emptyAt = last;
+    const { answeredAt } = this.latest.request;
+    if (elapsed(this.#emptyAt, answeredAt) < BUSY_LOOP_MILLIS) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
+    this.#emptyAt = answeredAt;
   }
 }
 
@@ -166,7 +166,7 @@ export class Fetchers extends Store {
   fetched(fetcher: Fetcher, position: FetchPosition | null, event: Fetched): void {
     if (event.errorCode !== 0 || event.batches.bytes > 0) fetcher.isEmpty = false;
     if (event.batches.records > 0) {
-      if (!fetcher.hasRecords) this.#clients.set(event.request.client, event.request.last);
+      if (!fetcher.hasRecords) this.#clients.set(event.request.client, event.request.answeredAt);
       fetcher.hasRecords = true;
       fetcher.hasBacklog ||= event.batches.nextOffset < (fetcher.latest.isReadCommitted ? event.lastStableOffset : event.highWatermark);
     }

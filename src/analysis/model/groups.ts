@@ -87,48 +87,48 @@ export class Groups extends PerClusterStore {
     const known = isNew ? undefined : this.member(groupId, memberId, request.server);
     const member = known ?? this.#add(request, groupId, memberId, isNew);
     // A request without a response is reported late.
-    if (isAfter(member.latest.last, request.last)) return member;
-    const hasMoved = member.hasLostCoordinator || request.endpoint !== member.latest.endpoint;
+    if (isAfter(member.lastRequest.answeredAt, request.answeredAt)) return member;
+    const hasMoved = member.hasLostCoordinator || request.endpoint !== member.lastRequest.endpoint;
     if (hasMoved || generation > member.generation) {
-      member.steadySince = request.last;
+      member.steadySince = request.answeredAt;
       this.#noteGeneration(request, groupId, generation, isNew);
     }
     if (hasMoved) {
-      member.connectedSince = request.last;
-      this.#byEndpoint.delete(member.latest.endpoint);
+      member.connectedSince = request.answeredAt;
+      this.#byEndpoint.delete(member.lastRequest.endpoint);
     }
     if (hasMoved || known === undefined) this.#byEndpoint.set(request.endpoint, member);
     if (member.hasLostCoordinator) noteAbsence(member, request);
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
     noteSilence(member, request);
-    member.latest = request;
+    member.lastRequest = request;
     return member;
   }
 
   /** Records that a connection, which may be a member's, was closed. */
   closed(endpoint: string, server: Server, { by, at }: Closing): void {
     const member = this.#byEndpoint.get(endpoint);
-    if (member?.latest.server !== server) return;
+    if (member?.lastRequest.server !== server) return;
     this.#byEndpoint.delete(endpoint);
     if (by === 'server') member.disconnectedAt = at;
   }
 
   /** Whether the group had this generation before a request was sent; null if its coordinator showed no generation so far. */
-  hadGeneration({ server, first }: RequestInfo, groupId: string, generation: number): boolean | null {
+  hadGeneration({ server, sentAt }: RequestInfo, groupId: string, generation: number): boolean | null {
     const known = this.#generations.get(`${server} ${groupId}`);
-    return known ? known.generation === generation && isAfter(first, known.since) : null;
+    return known ? known.generation === generation && isAfter(sentAt, known.since) : null;
   }
 
   /** Whether something else than this join began the epoch that the join got. Each join raises the epoch, so two can't begin the same one. */
   isEarlierEpoch(join: RequestInfo, groupId: string, epoch: number): boolean {
     const known = this.#generations.get(`${join.server} ${groupId}`);
-    return known?.generation === epoch && (known.isByJoin || isAfter(join.first, known.since));
+    return known?.generation === epoch && (known.isByJoin || isAfter(join.sentAt, known.since));
   }
 
   /** Records that a member sent its `group.instance.id` and was not fenced. */
   identified(member: Member, instanceId: string): void {
-    const key = `${member.latest.server} ${memberKey(member.groupId, instanceId)}`;
+    const key = `${member.lastRequest.server} ${memberKey(member.groupId, instanceId)}`;
     // A new member takes over the instance id. A known member may have been replaced since, so it is added only at a coordinator that has
     // no entry for the id.
     if (member.instanceId === null || !this.#staticMembers.has(key)) this.#staticMembers.set(key, member);
@@ -156,13 +156,13 @@ export class Groups extends PerClusterStore {
   /** For a Streams group `partitions` counts the tasks, whose topics may be unknown. */
   assigned(member: Member, assignment: Assignment, partitions = countPartitions(assignment)): void {
     for (const { topic } of assignment) this.consumes(member, topic);
-    if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.latest.last };
+    if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.lastRequest.answeredAt };
     member.hadPartitions ||= partitions > 0;
   }
 
   reported(member: Member, statuses: readonly Omit<Status, 'since'>[]): void {
     member.statuses = statuses.slice(0, KEPT_STATUSES).map(({ name, detail }) => {
-      return { name, detail: shortened(detail), since: member.statuses.find((each) => each.name === name)?.since ?? member.latest };
+      return { name, detail: shortened(detail), since: member.statuses.find((each) => each.name === name)?.since ?? member.lastRequest };
     });
   }
 
@@ -170,19 +170,19 @@ export class Groups extends PerClusterStore {
   accepted(member: Member): void {
     if (member.end !== null) return;
     member.silence = null;
-    member.fetchedAt = this.#fetchers.lastRecordsAt(member.latest.client);
+    member.fetchedAt = this.#fetchers.lastRecordsAt(member.lastRequest.client);
   }
 
   ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
     if (how === 'left') this.accepted(member);
-    member.end ??= { how, request: member.latest, reason: reason ? shortened(reason) : null };
+    member.end ??= { how, request: member.lastRequest, reason: reason ? shortened(reason) : null };
   }
 
   /**
    * Records that a member subscribes to a topic, is assigned partitions of it or commits offsets for it. `topic` is null if the group isn't
    * a consumer group.
    */
-  consumes({ groupId, latest: { client, server } }: Member, topic: string | null): void {
+  consumes({ groupId, lastRequest: { client, server } }: Member, topic: string | null): void {
     if (this.#onlyGroup.get(server, client) !== null) this.#onlyGroup.set(server, client, null);
     if (topic === null) return;
     const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ topic, groupId, server }));
@@ -196,7 +196,7 @@ export class Groups extends PerClusterStore {
   /** The member of a generation whose latest request was on the same connection as this one. */
   memberOn({ endpoint, server }: RequestInfo, groupId: string, generation: number): Member | undefined {
     const member = this.#byEndpoint.get(endpoint);
-    return member?.latest.server === server && member.groupId === groupId && member.generation === generation ? member : undefined;
+    return member?.lastRequest.server === server && member.groupId === groupId && member.generation === generation ? member : undefined;
   }
 
   /** The past and present members of all groups, in the order in which they appeared. */
@@ -236,24 +236,24 @@ export class Groups extends PerClusterStore {
     this.#memberships.set(server, `${client.serial} ${groupId}`, true);
   }
 
-  #noteGeneration({ server, last }: RequestInfo, groupId: string, generation: number, isByJoin: boolean): void {
+  #noteGeneration({ server, answeredAt }: RequestInfo, groupId: string, generation: number, isByJoin: boolean): void {
     const key = `${server} ${groupId}`;
-    if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: last, isByJoin });
+    if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: answeredAt, isByJoin });
   }
 }
 
-function noteSilence(member: Member, { first: last }: RequestInfo): void {
-  const { end, silence, latest } = member;
+function noteSilence(member: Member, { sentAt: last }: RequestInfo): void {
+  const { end, silence, lastRequest } = member;
   // If the first request in the capture was already refused, only later ones can show how far apart the member's requests are.
   if (end !== null && end.request !== member.request) return;
-  if (elapsed(latest.last, last) > (silence === null ? 0 : elapsed(silence.first, silence.last)))
-    member.silence = { first: latest.last, last };
+  if (elapsed(lastRequest.answeredAt, last) > (silence === null ? 0 : elapsed(silence.first, silence.last)))
+    member.silence = { first: lastRequest.answeredAt, last };
 }
 
-function noteAbsence(member: Member, { first: last }: RequestInfo): void {
-  const { absence, latest } = member;
-  if (elapsed(latest.last, last) > (absence === null ? 0 : elapsed(absence.first, absence.last)))
-    member.absence = { first: latest.last, last };
+function noteAbsence(member: Member, { sentAt: last }: RequestInfo): void {
+  const { absence, lastRequest } = member;
+  if (elapsed(lastRequest.answeredAt, last) > (absence === null ? 0 : elapsed(absence.first, absence.last)))
+    member.absence = { first: lastRequest.answeredAt, last };
 }
 
 function memberKey(groupId: string, memberId: string): string {

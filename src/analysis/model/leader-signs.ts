@@ -21,7 +21,7 @@ export type PartitionKey = number | string;
 export interface Service {
   /** The strongest evidence in the period, from weak to strong. */
   kind: 'acks=1' | 'acks=all' | 'follower';
-  readonly first: RequestInfo;
+  readonly firstRequest: RequestInfo;
   /** When the latest request was sent. */
   last: PacketPosition;
   readonly previous: LeaderSign | undefined;
@@ -30,7 +30,7 @@ export interface Service {
 /** A message named the leader, but not the ISR. */
 interface NamedLeader {
   readonly kind: 'named';
-  readonly first: RequestInfo;
+  readonly firstRequest: RequestInfo;
   readonly leader: number;
   readonly leaderEpoch: number;
   readonly previous: LeaderSign | undefined;
@@ -55,25 +55,25 @@ export class LeaderSigns extends PerClusterStore {
   ): void {
     const previous = this.#unshared(key);
     for (let sign = previous, i = 0; sign !== undefined && i < SEARCHED_SIGNS; sign = sign.previous, i++) {
-      if (sign.kind === 'named' || sign.first.server !== request.server) continue;
-      const pause = elapsed(sign.last, request.first);
+      if (sign.kind === 'named' || sign.firstRequest.server !== request.server) continue;
+      const pause = elapsed(sign.last, request.sentAt);
       if (pause >= STALE_MILLIS && (elapsed(sign.last, states.get(key)?.since ?? null) > 0 || this.#isInterrupted(sign, previous))) break;
-      if (!(pause < 0)) sign.last = request.first;
+      if (!(pause < 0)) sign.last = request.sentAt;
       if (sign.kind === 'acks=1' || kind === 'follower') sign.kind = kind;
       return;
     }
     const isOnlyConfirmation = previous === undefined && states.get(key)?.leader === this.brokers.nodeAt(request.server);
     if ((isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) || !this.#budget.take()) return;
-    if (this.#shared?.first !== request) this.#shared = { kind, first: request, last: request.first, previous: undefined };
-    this.latest.set(key, previous === undefined ? this.#shared : { kind, first: request, last: request.first, previous });
+    if (this.#shared?.firstRequest !== request) this.#shared = { kind, firstRequest: request, last: request.sentAt, previous: undefined };
+    this.latest.set(key, previous === undefined ? this.#shared : { kind, firstRequest: request, last: request.sentAt, previous });
   }
 
   /** `leaderEpoch` is -1 if the message has none. */
-  named(key: PartitionKey, first: RequestInfo, leader: number, leaderEpoch: number): void {
+  named(key: PartitionKey, firstRequest: RequestInfo, leader: number, leaderEpoch: number): void {
     const previous = this.#unshared(key);
     for (let sign = previous, i = 0; sign !== undefined && i < SEARCHED_SIGNS; sign = sign.previous, i++)
       if (sign.kind === 'named' && leaderEpoch >= 0 && sign.leaderEpoch >= leaderEpoch) return;
-    if (this.#budget.take()) this.latest.set(key, { kind: 'named', first, leader, leaderEpoch, previous });
+    if (this.#budget.take()) this.latest.set(key, { kind: 'named', firstRequest, leader, leaderEpoch, previous });
   }
 
   delete(key: PartitionKey): boolean {
@@ -84,18 +84,18 @@ export class LeaderSigns extends PerClusterStore {
   /** The latest sign of a partition, copied if other partitions may share it. */
   #unshared(key: PartitionKey): LeaderSign | undefined {
     const sign = this.latest.get(key);
-    if (sign === undefined || sign.previous !== undefined || sign.kind === 'named' || sign.last !== sign.first.first) return sign;
-    const copy = { kind: sign.kind, first: sign.first, last: sign.last, previous: undefined };
+    if (sign === undefined || sign.previous !== undefined || sign.kind === 'named' || sign.last !== sign.firstRequest.sentAt) return sign;
+    const copy = { kind: sign.kind, firstRequest: sign.firstRequest, last: sign.last, previous: undefined };
     this.latest.set(key, copy);
     return copy;
   }
 
   #isInterrupted(service: Service, latest: LeaderSign | undefined): boolean {
     const nodeOf = (server: Server) => this.brokers.nodeAt(server) ?? server.host;
-    const { server } = service.first;
+    const { server } = service.firstRequest;
     for (let sign = latest; sign !== undefined && sign !== service; sign = sign.previous) {
-      const isOther = sign.kind === 'named' || nodeOf(sign.first.server) !== nodeOf(server);
-      if (isOther && isAfter(sign.first.last, service.last)) return true;
+      const isOther = sign.kind === 'named' || nodeOf(sign.firstRequest.server) !== nodeOf(server);
+      if (isOther && isAfter(sign.firstRequest.answeredAt, service.last)) return true;
     }
     return false;
   }

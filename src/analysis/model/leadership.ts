@@ -42,8 +42,8 @@ export class Leadership {
   batchCount = 1;
   readonly isKnownFromFetches: boolean;
   /** The first exchange, the one whose request was sent last, and the one with the highest offset. */
-  readonly first: RequestInfo;
-  last: RequestInfo;
+  readonly firstRequest: RequestInfo;
+  lastRequest: RequestInfo;
   highest: RequestInfo;
   from: number;
   to: number;
@@ -65,8 +65,8 @@ export class Leadership {
   constructor(range: OffsetRange, topicId: string | null, epoch: number, listedEpoch: number) {
     this.ranges = [range];
     this.isKnownFromFetches = range.connection === null;
-    this.first = range.request;
-    this.last = range.request;
+    this.firstRequest = range.request;
+    this.lastRequest = range.request;
     this.highest = range.request;
     this.from = range.from;
     this.to = range.to;
@@ -87,7 +87,7 @@ export class Leadership {
     }
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
-    if (!isAfter(this.last.first, range.request.first)) this.last = range.request;
+    if (!isAfter(this.lastRequest.sentAt, range.request.sentAt)) this.lastRequest = range.request;
     this.#mergeBurst(range);
   }
 
@@ -97,7 +97,7 @@ export class Leadership {
     if (index <= FIRST_KEPT_APART) return;
     const older = ranges[index - 1] as OffsetRange;
     const newer = ranges[index] as OffsetRange;
-    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.request.first, latest.request.first) < BURST_MILLIS))
+    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.request.sentAt, latest.request.sentAt) < BURST_MILLIS))
       return;
     merge(older, newer);
     ranges.splice(index, 1);
@@ -114,9 +114,9 @@ export class Leadership {
   }
 
   /** Whether the server closed the connection that wrote last, long enough before a request. */
-  mayHaveRestarted({ first }: RequestInfo): boolean {
+  mayHaveRestarted({ sentAt }: RequestInfo): boolean {
     const closing = this.ranges.at(-1)?.connection?.closing;
-    return closing?.by === 'server' && elapsed(closing.at, first) >= RESTART_MILLIS;
+    return closing?.by === 'server' && elapsed(closing.at, sentAt) >= RESTART_MILLIS;
   }
 
   /** The latest range that shares an offset with the given one for certain, or that has the same batch. */

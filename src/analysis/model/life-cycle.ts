@@ -62,8 +62,8 @@ export interface Reconnect {
  */
 export class LifeCycle {
   /** Its earliest and its latest exchange. */
-  first: RequestInfo;
-  latest: RequestInfo;
+  firstRequest: RequestInfo;
+  lastRequest: RequestInfo;
   /** The client started before the capture: a connection was already open, or it used a broker without first asking for it. */
   wasRunning = false;
   restarts = 0;
@@ -89,7 +89,7 @@ export class LifeCycle {
   #hasWorked = false;
 
   constructor(first: RequestInfo) {
-    this.first = this.latest = first;
+    this.firstRequest = this.lastRequest = first;
   }
 
   /** The number of starts during the capture. */
@@ -121,8 +121,8 @@ export class LifeCycle {
 
   requested(request: RequestInfo): void {
     const { apiKey } = request;
-    if (isAfter(request.last, this.latest.last)) this.latest = request;
-    if (isAfter(this.first.first, request.first)) this.first = request;
+    if (isAfter(request.answeredAt, this.lastRequest.answeredAt)) this.lastRequest = request;
+    if (isAfter(this.firstRequest.sentAt, request.sentAt)) this.firstRequest = request;
     if (!this.#hasWorked && workApis.has(apiKey)) {
       this.#hasWorked = true;
       this.quickRuns = 0;
@@ -143,7 +143,7 @@ export class LifeCycle {
   }
 
   mayHaveLeft(): void {
-    this.mayHaveLeftAfter = this.latest.last;
+    this.mayHaveLeftAfter = this.lastRequest.answeredAt;
   }
 
   #started(start: 'first' | Reconnect): void {
@@ -165,8 +165,9 @@ export class LifeCycle {
 
   /** Whether the client's close of its last connection looks like the exit of a working process. */
   #isExit({ at }: Closing): boolean {
-    const { latest } = this;
-    const mayHaveWaited = latest.responseState !== 'answered' && latest.responseState !== 'not-expected' && latest.apiKey !== FETCH;
-    return this.#isPastBootstrap && !(elapsed(latest.last, at) > (mayHaveWaited ? TIMEOUT_MILLIS : IDLE_CLOSE_MILLIS));
+    const { lastRequest } = this;
+    const mayHaveWaited =
+      lastRequest.responseState !== 'answered' && lastRequest.responseState !== 'not-expected' && lastRequest.apiKey !== FETCH;
+    return this.#isPastBootstrap && !(elapsed(lastRequest.answeredAt, at) > (mayHaveWaited ? TIMEOUT_MILLIS : IDLE_CLOSE_MILLIS));
   }
 }

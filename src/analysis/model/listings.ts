@@ -10,7 +10,7 @@ export interface Listing<Filter, Entry> {
   readonly entries: readonly Entry[];
   readonly request: RequestInfo;
   /** The latest exchange with the same filter and the same response. */
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
 }
 
 /** The listings of ACLs, or of quotas. Identical listings are merged, so a tool that polls uses no more memory while nothing changes. */
@@ -31,8 +31,8 @@ export class Listings<Filter, Entry> {
     const question = JSON.stringify([this.#changes, `${request.server}`, filter]);
     const answer = JSON.stringify(entries);
     const previous = this.#listings.all().findLast((each) => each.question === question);
-    if (previous?.answer !== answer) this.#listings.push({ filter, entries, request, latest: request, question, answer });
-    else if (isAfter(request.last, previous.latest.last)) previous.latest = request;
+    if (previous?.answer !== answer) this.#listings.push({ filter, entries, request, lastRequest: request, question, answer });
+    else if (isAfter(request.answeredAt, previous.lastRequest.answeredAt)) previous.lastRequest = request;
   }
 
   /** Records that a request changed an entry, so that later listings aren't merged with earlier ones. */

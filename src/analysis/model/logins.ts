@@ -23,7 +23,7 @@ export class Logins {
 
   accepted(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
     const key = JSON.stringify([request.client.serial, request.server, user, mechanism, software]);
-    this.#accepted.ensure(key, () => ({ request, user, mechanism, software, last: request.last })).last = request.last;
+    this.#accepted.ensure(key, () => ({ request, user, mechanism, software, last: request.answeredAt })).last = request.answeredAt;
   }
 
   all(): Iterable<AcceptedLogin> {

@@ -47,14 +47,14 @@ export class Losses extends PerClusterStore {
   }
 
   /** Records a Produce request, and returns the state of its connection. */
-  requested(connection: KafkaConnection, { first }: RequestInfo): ProducerConnection {
-    const known = this.#connections.get(connection) ?? this.#addConnection(connection, first);
-    if (isAfter(first, known.latestRequest)) known.latestRequest = first;
+  requested(connection: KafkaConnection, { sentAt }: RequestInfo): ProducerConnection {
+    const known = this.#connections.get(connection) ?? this.#addConnection(connection, sentAt);
+    if (isAfter(sentAt, known.lastRequestAt)) known.lastRequestAt = sentAt;
     return known;
   }
 
-  #addConnection(connection: KafkaConnection, latestRequest: PacketPosition): ProducerConnection {
-    const added = { latestRequest, closing: null };
+  #addConnection(connection: KafkaConnection, lastRequestAt: PacketPosition): ProducerConnection {
+    const added = { lastRequestAt, closing: null };
     this.#connections.set(connection, added);
     return added;
   }
@@ -72,7 +72,7 @@ export class Losses extends PerClusterStore {
     if (current && (errorCode === NOT_LEADER_OR_FOLLOWER || errorCode === UNKNOWN_TOPIC_OR_PARTITION)) current.end = { request, errorCode };
     if (errorCode !== 0 || baseOffset < 0 || batches.records === 0 || batches.problem !== null) return;
     const range = acknowledgedRange(event, connection);
-    const isNext = current?.to === range.from && elapsed(current.last.first, request.first) < SAME_LEADER_MILLIS;
+    const isNext = current?.to === range.from && elapsed(current.lastRequest.sentAt, request.sentAt) < SAME_LEADER_MILLIS;
     if (current === undefined || (!isNext && !this.#isStillLeading(history, current, event))) this.#begin(history, range, event, current);
     else if (range.from >= current.to) this.#add(current, range);
     else this.#addBelowEnd(history, current, range, event);
@@ -85,13 +85,13 @@ export class Losses extends PerClusterStore {
     const { leaderships } = log.history;
     const { request, batches } = event;
     const latest = leaderships[leaderships.length - 1];
-    if (latest?.first.server === request.server && !latest.isKnownFromFetches && latest.end === null) latest.served(batches);
+    if (latest?.firstRequest.server === request.server && !latest.isKnownFromFetches && latest.end === null) latest.served(batches);
     let hasPredecessor = false;
     for (let i = Math.max(0, leaderships.length - NEARBY_LEADERSHIPS); i < leaderships.length; i++) {
-      const { isKnownFromFetches, epoch, first, from, batchCount, topicId } = leaderships[i] as Leadership;
+      const { isKnownFromFetches, epoch, firstRequest, from, batchCount, topicId } = leaderships[i] as Leadership;
       const isFull = isKnownFromFetches && epoch === batches.leaderEpoch && batchCount >= FETCHED_BATCHES && batches.firstOffset >= from;
       if (isFull && mayBeSameTopic(topicId, this.#idOf(event))) return false;
-      hasPredecessor ||= !isKnownFromFetches && epoch < batches.leaderEpoch && first.server !== request.server;
+      hasPredecessor ||= !isKnownFromFetches && epoch < batches.leaderEpoch && firstRequest.server !== request.server;
     }
     return hasPredecessor;
   }
@@ -121,10 +121,10 @@ export class Losses extends PerClusterStore {
     for (const each of leaderships.slice(-NEARBY_LEADERSHIPS)) {
       if (each.isKnownFromFetches || each.to <= endOffset || !mayBeSameTopic(each.topicId, topicId)) continue;
       // A gap can delay a response until its leader has appended more.
-      if (each.first.server === request.server && isAfter(each.last.first, request.first)) continue;
+      if (each.firstRequest.server === request.server && isAfter(each.lastRequest.sentAt, request.sentAt)) continue;
       const isCutOff =
         replicaId >= 0
-          ? this.#isFollower(each.first.server, end) && isInFollowersLog(each, end)
+          ? this.#isFollower(each.firstRequest.server, end) && isInFollowersLog(each, end)
           : each.epoch >= 0 && each.epoch <= end.epoch && each.fetchedTo > endOffset;
       if (!isCutOff || (each.truncation?.endOffset ?? each.to) <= endOffset) continue;
       each.truncation = end;
@@ -176,7 +176,7 @@ export class Losses extends PerClusterStore {
   }
 
   #push(history: LogHistory, leadership: Leadership): void {
-    const index = history.leaderships.findLastIndex(({ first }) => !follows(first, leadership.first)) + 1;
+    const index = history.leaderships.findLastIndex(({ firstRequest }) => !follows(firstRequest, leadership.firstRequest)) + 1;
     history.leaderships = history.leaderships.toSpliced(index, 0, leadership);
     this.#leaderships.set(leadership, history);
     if (--this.#room <= 0) this.#makeRoom();
@@ -242,9 +242,9 @@ export class Losses extends PerClusterStore {
   }
 
   /** The partition's latest state, unless that was first listed after a response that a gap has delayed. */
-  #stateAt({ topic, partition, request: { server, last } }: PartitionEvent): ListedState | undefined {
+  #stateAt({ topic, partition, request: { server, answeredAt } }: PartitionEvent): ListedState | undefined {
     const state = this.#topics.partition(topic, partition, server);
-    return state?.since.capture === last.capture && isAfter(state.since, last) ? undefined : state;
+    return state?.since.capture === answeredAt.capture && isAfter(state.since, answeredAt) ? undefined : state;
   }
 }
 
@@ -255,10 +255,10 @@ export class Losses extends PerClusterStore {
 function leadershipOf({ leaderships }: LogHistory, request: RequestInfo): Leadership | undefined {
   for (let i = leaderships.length - 1; i >= 0 && i >= leaderships.length - NEARBY_LEADERSHIPS; i--) {
     const each = leaderships[i] as Leadership;
-    if (each.first.server !== request.server || each.isKnownFromFetches || follows(each.first, request)) continue;
+    if (each.firstRequest.server !== request.server || each.isKnownFromFetches || follows(each.firstRequest, request)) continue;
     if (each.end === null) return each;
     // Without an error, the end is only known to lie between its last batch and the next leadership.
-    return follows(each.end.errorCode === 0 ? each.last : each.end.request, request) ? each : undefined;
+    return follows(each.end.errorCode === 0 ? each.lastRequest : each.end.request, request) ? each : undefined;
   }
   return undefined;
 }

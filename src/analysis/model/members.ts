@@ -35,7 +35,7 @@ export class Member {
   readonly request: RequestInfo;
   /** The member joined with that first request, so it wasn't in the group before. */
   readonly isNew: boolean;
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /** Null if the capture has only its commits. A consumer group may also have classic members (KIP-848). */
   protocol: 'classic' | 'consumer' | 'share' | 'streams' | null = null;
   /** 0 until it has been part of a generation. */
@@ -80,8 +80,8 @@ export class Member {
   constructor(request: RequestInfo, groupId: string, id: string, isNew: boolean) {
     this.groupId = groupId;
     this.id = this.firstId = id;
-    this.request = this.latest = request;
+    this.request = this.lastRequest = request;
     this.isNew = isNew;
-    this.steadySince = this.connectedSince = request.last;
+    this.steadySince = this.connectedSince = request.answeredAt;
   }
 }

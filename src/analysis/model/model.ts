@@ -88,7 +88,7 @@ export class Model {
   /** Drops the state of connections that their clients have replaced, so that a live run's memory doesn't grow as clients reconnect. */
   forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
-    takeReplaced(this.producers.senders, ({ latest, request }) => latest ?? request);
+    takeReplaced(this.producers.senders, ({ lastRequest, request }) => lastRequest ?? request);
     takeReplaced(this.connections.closeTriggers, ({ request }) => request);
   }
 }

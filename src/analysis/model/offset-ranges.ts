@@ -8,7 +8,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 /** What a producer's connection shows of whether the producer received its responses. */
 export interface ProducerConnection {
   /** The latest Produce request, answered or not. */
-  latestRequest: PacketPosition;
+  lastRequestAt: PacketPosition;
   closing: Closing | null;
 }
 
@@ -70,8 +70,8 @@ export function shareTimestamps(one: OffsetRange, other: OffsetRange): boolean {
 }
 
 /** Whether a request was sent after another's response. The clocks of two captures may differ. */
-export function follows({ first }: RequestInfo, { last }: RequestInfo): boolean {
-  return first.capture === last.capture && isAfter(first, last);
+export function follows({ sentAt }: RequestInfo, { answeredAt }: RequestInfo): boolean {
+  return sentAt.capture === answeredAt.capture && isAfter(sentAt, answeredAt);
 }
 
 /** Whether an acknowledged range and another one have different records at an offset. */

@@ -121,7 +121,7 @@ export class Offsets extends PerClusterStore {
     this.#offsets.clear();
   }
 
-  committed(event: Commit, at = event.request.last): void {
+  committed(event: Commit, at = event.request.answeredAt): void {
     const offset = this.#of(event);
     if (event.offset > (offset.committed.value ?? event.offset)) {
       notePause(offset, event);
@@ -196,11 +196,11 @@ export class Offsets extends PerClusterStore {
   }
 
   /** `isCommitted` is null if the capture doesn't show the outcome. */
-  transactionEnded(producerId: number, isCommitted: boolean | null, { last, server }: RequestInfo): void {
+  transactionEnded(producerId: number, isCommitted: boolean | null, { answeredAt, server }: RequestInfo): void {
     for (const [offset, event] of this.#open.get(server, producerId)?.commits ?? []) {
       this.#openCommits.release();
       if (isCommitted !== null) offset.unsettledCommits = 0;
-      if (isCommitted) this.committed(event, last);
+      if (isCommitted) this.committed(event, answeredAt);
     }
     this.#open.delete(server, producerId);
   }
@@ -236,7 +236,8 @@ function notePause(offset: GroupOffset, { request, member = null }: Commit): voi
   const { committed, pause } = offset;
   const { last, seen } = committed;
   if (last === null || seen === null) return;
-  if (secondsOf(request.last) - last.time < (pause === null ? MIN_STALL_SECONDS : secondsOf(pause.endedBy.last) - pause.from)) return;
+  if (secondsOf(request.answeredAt) - last.time < (pause === null ? MIN_STALL_SECONDS : secondsOf(pause.endedBy.answeredAt) - pause.from))
+    return;
   const isOneMember = member !== null && secondsOf(member.connectedSince) <= secondsOf(seen);
   const before = { committer: offset.committer, member: offset.member };
   offset.pause = { offset: last.value, from: last.time, confirmed: seen, endedBy: request, before, isOneMember };

@@ -55,7 +55,7 @@ export class Operations extends PerClusterStore {
     const key = JSON.stringify([request.client.id, action]);
     const earlier = this.#latest.get(request.server, key);
     // A request begins before, and completes after, the copy that a broker or a proxy forwards. That copy may come from another host.
-    if (earlier && elapsed(request.first, earlier.request.first) >= 0) {
+    if (earlier && elapsed(request.sentAt, earlier.request.sentAt) >= 0) {
       earlier.request = { ...request, principal: request.principal ?? earlier.request.principal };
       return;
     }
@@ -92,6 +92,6 @@ export class Operations extends PerClusterStore {
     return this.#operations
       .all()
       .map(({ action, request }) => ({ ...action, request }))
-      .sort((one, other) => compareTimes(one.request.first, other.request.first));
+      .sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
   }
 }

@@ -73,8 +73,8 @@ export class Participants extends PerClusterStore {
   }
 
   /** The entry for a member's latest generation. */
-  of({ groupId, generation, id, latest }: Member): Participant | undefined {
-    return this.#all.get(latest.server, keyOf(groupId, generation, id));
+  of({ groupId, generation, id, lastRequest }: Member): Participant | undefined {
+    return this.#all.get(lastRequest.server, keyOf(groupId, generation, id));
   }
 
   learned(request: RequestInfo, groupId: string, generation: number, memberId: string, facts: Facts): void {
@@ -117,7 +117,7 @@ export function countPartitions(assignment: Assignment): number {
 
 /** Compares times, because a request without a response is reported late. */
 function earlier(one: RequestInfo | undefined, other: RequestInfo | undefined): RequestInfo | undefined {
-  return one === undefined || (other !== undefined && isAfter(one.first, other.first)) ? other : one;
+  return one === undefined || (other !== undefined && isAfter(one.sentAt, other.sentAt)) ? other : one;
 }
 
 function keyOf(groupId: string, generation: number, memberId: string): string {

@@ -37,6 +37,6 @@ export function compareCounts(known: ListedCount, listed: ListedCount): 'increas
   }
   const hasEpochStartedOver = listed.leaderEpoch >= 0 && listed.leaderEpoch < known.leaderEpoch;
   // An exchange that follows a gap in the TCP stream is reported late.
-  const isLate = isAfter(known.request.last, listed.request.last);
+  const isLate = isAfter(known.request.answeredAt, listed.request.answeredAt);
   return hasEpochStartedOver || isLate ? 'current' : 'increased';
 }

@@ -25,7 +25,7 @@ export interface Sender {
   /** The sum of response and throttle times. */
   waitedMillis: number;
   newestTimestamp: number;
-  latest: RequestInfo | null;
+  lastRequest: RequestInfo | null;
 }
 
 /** What one client wrote to one topic with timestamps far from the capture's clock. The partition and offset are of the first batch. */
@@ -33,7 +33,7 @@ export interface SkewedRecords extends PartitionEvent {
   readonly timestamp: number;
   readonly baseOffset: number;
   records: number;
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /** The log start offset is now beyond the first batch. */
   isDeleted: boolean;
 }
@@ -47,8 +47,8 @@ export interface Repeat {
 }
 
 /** Milliseconds by which a timestamp is ahead of its request; NaN in a capture without times. */
-export function skewOf({ first }: RequestInfo, timestamp: number): number {
-  return timestamp - first.seconds * 1000 - first.nanos / 1e6;
+export function skewOf({ sentAt }: RequestInfo, timestamp: number): number {
+  return timestamp - sentAt.seconds * 1000 - sentAt.nanos / 1e6;
 }
 
 export function isSkewed(request: RequestInfo, timestamp: number): boolean {
@@ -85,21 +85,24 @@ export class Producers extends PerClusterStore {
       delay: new Gauge(this.#resolution),
       waitedMillis: 0,
       newestTimestamp: 0,
-      latest: null,
+      lastRequest: null,
     }));
-    if (sender.latest === request) return;
-    sender.latest = request;
-    sender.waitedMillis += elapsed(request.first, request.last) + throttleMillis;
+    if (sender.lastRequest === request) return;
+    sender.lastRequest = request;
+    sender.waitedMillis += elapsed(request.sentAt, request.answeredAt) + throttleMillis;
     if (maxTimestamp <= sender.newestTimestamp) return;
     sender.newestTimestamp = maxTimestamp;
-    sender.delay.set(request.last, Math.round((secondsOf(request.last) * 1000 - maxTimestamp) / DELAY_STEP_MILLIS) * DELAY_STEP_MILLIS);
+    sender.delay.set(
+      request.answeredAt,
+      Math.round((secondsOf(request.answeredAt) * 1000 - maxTimestamp) / DELAY_STEP_MILLIS) * DELAY_STEP_MILLIS,
+    );
   }
 
   #wroteSkewed({ request, topic, partition, baseOffset, logStartOffset, batches: { maxTimestamp: timestamp, records } }: Produced): void {
-    const create = () => ({ request, topic, partition, baseOffset, timestamp, records: 0, latest: request, isDeleted: false });
+    const create = () => ({ request, topic, partition, baseOffset, timestamp, records: 0, lastRequest: request, isDeleted: false });
     const skewed = this.skewed.ensure(request.server, `${request.client.serial} ${topic}`, create);
     skewed.records += records;
-    skewed.latest = request;
+    skewed.lastRequest = request;
     skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;
   }
 
@@ -119,8 +122,8 @@ export class Producers extends PerClusterStore {
       maxTimestamp,
       errorCode,
       baseOffset,
-      sentAt: secondsOf(request.first) * 1000,
-      answeredAt: secondsOf(request.last) * 1000,
+      sentAt: secondsOf(request.sentAt) * 1000,
+      answeredAt: secondsOf(request.answeredAt) * 1000,
       event,
     });
     if (resend === null || resend.kind === 'retry') return;

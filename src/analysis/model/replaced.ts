@@ -9,8 +9,8 @@ import { secondsOf } from './series.ts';
 export function takeReplaced<Item>(byStream: Map<number, Item>, latestOf: (item: Item) => RequestInfo): Item[] {
   const all = Array.from(byStream, ([stream, item]) => ({ stream, item, request: latestOf(item) }));
   const replaced = [...indexed(all, ({ request }) => `${request.client.serial} ${request.server}`).values()].flatMap((same) => {
-    const now = maxOf(same, ({ request }) => secondsOf(request.last));
-    return same.filter(({ request }) => now - secondsOf(request.last) > REPLACED_CONNECTION_SECONDS);
+    const now = maxOf(same, ({ request }) => secondsOf(request.answeredAt));
+    return same.filter(({ request }) => now - secondsOf(request.answeredAt) > REPLACED_CONNECTION_SECONDS);
   });
   for (const { stream } of replaced) byStream.delete(stream);
   return replaced.map(({ item }) => item);

@@ -36,7 +36,7 @@ export class Retries<Attempt> {
     if (producerId < 0 || sequence < 0) return false;
     const key = `${topic} ${partition} ${producerId}`;
     const latest = this.#runs.get(key);
-    const sent = secondsOf(request.first);
+    const sent = secondsOf(request.sentAt);
     let run: Run | undefined;
     for (let each = latest, depth = 1; each !== undefined; each = each.previous, depth++) {
       if (depth === KEPT_RUNS) each.previous = undefined;

@@ -118,33 +118,35 @@ export class Servers extends PerClusterStore {
     return state;
   }
 
-  redirected({ server, last }: RequestInfo): void {
+  redirected({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
-    if (elapsed(state.lastRedirect, last) < SILENCE_MILLIS) return;
-    state.lastRedirect = last;
-    this.redirects.push({ server, at: last });
+    if (elapsed(state.lastRedirect, answeredAt) < SILENCE_MILLIS) return;
+    state.lastRedirect = answeredAt;
+    this.redirects.push({ server, at: answeredAt });
   }
 
-  acceptedHeartbeat({ server, last }: RequestInfo): void {
+  acceptedHeartbeat({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
-    if (state.lastHeartbeat === null || elapsed(state.lastHeartbeat, last) >= SILENCE_MILLIS) this.activations.push({ server, at: last });
-    state.lastHeartbeat = last;
+    if (state.lastHeartbeat === null || elapsed(state.lastHeartbeat, answeredAt) >= SILENCE_MILLIS)
+      this.activations.push({ server, at: answeredAt });
+    state.lastHeartbeat = answeredAt;
   }
 
   logDirDescribed(request: RequestInfo, path: string, isOffline: boolean): void {
-    const [key, { last }] = [`${request.server} ${path}`, request];
+    const [key, { answeredAt }] = [`${request.server} ${path}`, request];
     const dir = isOffline
-      ? this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last, back: null }))
+      ? this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last: answeredAt, back: null }))
       : this.offlineLogDirs.get(key);
     if (dir === undefined) return;
-    if (isOffline) [dir.count, dir.last, dir.back] = [dir.count + 1, last, null];
-    else dir.back ??= last;
+    if (isOffline) [dir.count, dir.last, dir.back] = [dir.count + 1, answeredAt, null];
+    else dir.back ??= answeredAt;
   }
 
   followerFetched(nodeId: number, request: RequestInfo): void {
     const silence = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
-    if (elapsed(silence.lastFetch.last, request.first) >= SILENCE_MILLIS) this.#followerSilences.push({ ...silence, to: request.first });
-    if (elapsed(silence.lastFetch.last, request.last) > 0) silence.lastFetch = request;
+    if (elapsed(silence.lastFetch.answeredAt, request.sentAt) >= SILENCE_MILLIS)
+      this.#followerSilences.push({ ...silence, to: request.sentAt });
+    if (elapsed(silence.lastFetch.answeredAt, request.answeredAt) > 0) silence.lastFetch = request;
   }
 
   /**

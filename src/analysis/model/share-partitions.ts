@@ -15,7 +15,7 @@ export const MIN_DELIVERY_LIMIT = 2;
 /** A member's share session with one broker (KIP-932). */
 export interface ShareSession {
   readonly memberId: string | null;
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /**
    * When the session ended, which releases its records, or when the capture began to miss its requests. In seconds since 1970; infinite
    * until then.
@@ -37,7 +37,7 @@ export interface Acquisition extends AcquiredRange {
   /** The exchange in which the broker refused to renew the lock, although it had not expired. */
   readonly refusedRenewal: RequestInfo | null;
   /** The exchange that showed the state. */
-  readonly latest: RequestInfo;
+  readonly lastRequest: RequestInfo;
   /** The leader told the share coordinator that the records won't be delivered again. */
   readonly isArchived: boolean;
 }
@@ -47,7 +47,7 @@ export interface ExpiredLocks {
   /** The first records whose lock expired. */
   readonly first: Acquisition;
   /** The latest exchange that showed an expiry. */
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /** A record counts each time that its lock expires. */
   records: number;
   /** Some of them had been delivered before, so they may count more than once. */
@@ -102,7 +102,7 @@ export class SharePartitions extends PerClusterStore {
       );
     }
     if (transfer.acquired !== null) partition.firstFetch ??= { request, session };
-    const lockedUntil = Math.max(secondsOf(request.first), secondsOf(request.last) - RESPONSE_SECONDS) + lockMillis / 1000;
+    const lockedUntil = Math.max(secondsOf(request.sentAt), secondsOf(request.answeredAt) - RESPONSE_SECONDS) + lockMillis / 1000;
     for (const range of transfer.acquired ?? []) {
       if (partition.lowest === null || range.first < partition.lowest.offset) partition.lowest = { offset: range.first, request };
       this.#acquired(partition, {
@@ -113,7 +113,7 @@ export class SharePartitions extends PerClusterStore {
         lockedUntil,
         state: 'acquired',
         refusedRenewal: null,
-        latest: request,
+        lastRequest: request,
         isArchived: false,
       });
     }
@@ -136,13 +136,13 @@ export class SharePartitions extends PerClusterStore {
   ): Acquisition | null {
     if (error === INVALID_RECORD_STATE && hasExpired(held, request)) {
       this.#countExpired(partition, held, request, 'refused');
-      return { ...held, state: 'expired', latest: request };
+      return { ...held, state: 'expired', lastRequest: request };
     }
     // With `share.renew.acknowledge.enable=false`, a renewal fails all acknowledgements of the partition, and the locks keep running.
     if (error === INVALID_RECORD_STATE && acknowledged.some((each) => each.type === 'renewed')) return { ...held, refusedRenewal: request };
     if (error !== 0) return null;
-    if (type === 'renewed') return { ...held, lockedUntil: secondsOf(request.first) + held.lockMillis / 1000 };
-    return type === 'released' && held.deliveryCount >= MIN_DELIVERY_LIMIT ? { ...held, state: 'released', latest: request } : null;
+    if (type === 'renewed') return { ...held, lockedUntil: secondsOf(request.sentAt) + held.lockMillis / 1000 };
+    return type === 'released' && held.deliveryCount >= MIN_DELIVERY_LIMIT ? { ...held, state: 'released', lastRequest: request } : null;
   }
 
   #acquired(partition: SharePartition, acquisition: Acquisition): void {
@@ -163,14 +163,14 @@ export class SharePartitions extends PerClusterStore {
     if (!partition.expiredLocks.has(client) && !this.#budget.take()) return;
     const locks = partition.expiredLocks.get(client) ?? {
       first: held,
-      latest: request,
+      lastRequest: request,
       records: 0,
       hasRepeats: false,
       deliveredAgain: 0,
       refused: 0,
     };
     partition.expiredLocks.set(client, locks);
-    locks.latest = request;
+    locks.lastRequest = request;
     locks[effect] += sizeOf(held);
     locks.hasRepeats ||= held.deliveryCount > 1;
     if (held.state === 'acquired') locks.records += sizeOf(held);
@@ -218,8 +218,8 @@ export class SharePartitions extends PerClusterStore {
 }
 
 /** Whether the lock of unacknowledged records had expired by the end of an exchange, in a session that was still open. */
-export function hasExpired({ lockedUntil, session }: Acquisition, { last }: RequestInfo): boolean {
-  return Math.min(secondsOf(last), session.knownUntil) >= lockedUntil;
+export function hasExpired({ lockedUntil, session }: Acquisition, { answeredAt }: RequestInfo): boolean {
+  return Math.min(secondsOf(answeredAt), session.knownUntil) >= lockedUntil;
 }
 
 function firstEndingAfter(ranges: readonly OffsetRange[], offset: number): number {

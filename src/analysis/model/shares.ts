@@ -27,7 +27,7 @@ export interface DeliveryCounts {
 
 /** What one client acquired and acknowledged in one partition of a share group. `request` is its first exchange about that partition. */
 export interface ShareDelivery extends ShareEvent, DeliveryCounts {
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /** The first exchange in which it acquired records. */
   firstAcquired: RequestInfo | null;
   /** The lowest and the highest acquired offset; null if nothing was acquired. Other members may have got offsets between them. */
@@ -58,7 +58,7 @@ export class Shares extends PerClusterStore {
   transferred(event: ShareEvent, { acknowledged, acknowledgeError, acquired }: ShareTransfer): void {
     const { request } = event;
     const delivery = this.deliveries.ensure(request.server, `${request.client.serial} ${shareKey(event)}`, () => newDelivery(event));
-    delivery.latest = request;
+    delivery.lastRequest = request;
     for (const range of acknowledgeError === null ? [] : acknowledged) {
       if (range.type === 'gap') delivery.acquired = Math.max(0, delivery.acquired - sizeOf(range));
       else delivery[acknowledgeError === 0 ? range.type : 'refused'] += sizeOf(range);
@@ -89,7 +89,7 @@ function newDelivery({ request, group, topic, partition }: ShareEvent): ShareDel
     group,
     topic,
     partition,
-    latest: request,
+    lastRequest: request,
     firstAcquired: null,
     firstOffset: null,
     lastOffset: null,

@@ -42,7 +42,7 @@ export class Splits {
 /** Parts keep the sequence numbers and the timestamps of their records (`ProducerBatch.split`). */
 function belongsTo({ request, batches: part }: Produced, { refused, left, hasBegun }: Split): boolean {
   const whole = refused.batches;
-  if (part.records > left || part.maxTimestamp > whole.maxTimestamp || isAfter(refused.request.last, request.first)) return false;
+  if (part.records > left || part.maxTimestamp > whole.maxTimestamp || isAfter(refused.request.answeredAt, request.sentAt)) return false;
   if (!hasBegun && part.baseTimestamp !== whole.baseTimestamp) return false;
   // Without sequence numbers, a batch whose records all have the same millisecond can't be distinguished from the batches after it.
   if (whole.producerId < 0) return whole.baseTimestamp < whole.maxTimestamp;

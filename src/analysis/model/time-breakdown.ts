@@ -51,15 +51,15 @@ export class ConnectionTimer {
   #isCounted = false;
 
   /** Returns how long the broker held the request, not counting its wait behind the previous one. */
-  add(breakdown: RequestTimeBreakdown, { first, last }: RequestInfo, times: ExchangeTimes): number {
+  add(breakdown: RequestTimeBreakdown, { sentAt, answeredAt }: RequestInfo, times: ExchangeTimes): number {
     const previous = this.#previous;
-    const sincePrevious = elapsed(previous, first);
+    const sincePrevious = elapsed(previous, sentAt);
     const pause = previous === null ? 0 : Math.max(0, sincePrevious);
-    const total = elapsed(sincePrevious < 0 ? previous : first, last);
+    const total = elapsed(sincePrevious < 0 ? previous : sentAt, answeredAt);
     if (!(total >= 0)) return 0;
     // For a pipelined request, the broker's time starts when the previous response was sent.
     const untilResponse = elapsed(times.sent, times.responded) - times.roundTripMillis;
-    const held = untilResponse > 0 ? Math.max(0, Math.min(untilResponse, elapsed(previous ?? first, times.responded))) : 0;
+    const held = untilResponse > 0 ? Math.max(0, Math.min(untilResponse, elapsed(previous ?? sentAt, times.responded))) : 0;
     const throttledPause = Math.min(pause, this.#throttleMillis);
     const throttledHold = Math.min(held, this.#throttleMillis - throttledPause);
     const asked = Math.min(held - throttledHold, times.allowedMillis);
@@ -73,7 +73,7 @@ export class ConnectionTimer {
     breakdown.throttledMillis += throttledPause + throttledHold;
     breakdown.pauseMillis += pause - throttledPause;
     this.#isCounted = true;
-    this.#previous = last;
+    this.#previous = answeredAt;
     this.#throttleMillis = Math.max(0, times.throttleMillis);
     return held;
   }

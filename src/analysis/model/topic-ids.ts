@@ -4,10 +4,10 @@ import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { mayBeSame } from './brokers.ts';
 
 /** An exchange that listed a topic. It has no client, whose id would stay in memory for as long as the topic does. */
-export type Sighting = Pick<RequestInfo, 'apiKey' | 'server' | 'first' | 'last'>;
+export type Sighting = Pick<RequestInfo, 'apiKey' | 'server' | 'sentAt' | 'answeredAt'>;
 
-export function sightingOf({ apiKey, server, first, last }: RequestInfo): Sighting {
-  return { apiKey, server, first, last };
+export function sightingOf({ apiKey, server, sentAt, answeredAt }: RequestInfo): Sighting {
+  return { apiKey, server, sentAt, answeredAt };
 }
 
 /** The name of a topic got a new id. A topic keeps its id for life (KIP-516), so it was deleted and created again. */
@@ -23,6 +23,6 @@ export interface IdChange {
 }
 
 /** Whether an exchange with the former id may be from a broker that has not learned of the change yet. */
-export function mayLagBehind(change: IdChange, { last }: Sighting, clusterId: string | null): boolean {
-  return mayBeSame(clusterId, change.clusterId) && !(leastElapsed(change.to.last, last) > PROPAGATION_MILLIS);
+export function mayLagBehind(change: IdChange, { answeredAt }: Sighting, clusterId: string | null): boolean {
+  return mayBeSame(clusterId, change.clusterId) && !(leastElapsed(change.to.answeredAt, answeredAt) > PROPAGATION_MILLIS);
 }

@@ -246,9 +246,9 @@ export class Topics extends PerClusterStore {
       const topic = topics[serial];
       if (topic !== undefined && (which === 'all' || leader < 0 || isr.length < replicas.length)) yield { topic, partition, server };
     }
-    for (const [key, { first }] of this.#signs.latest) {
+    for (const [key, { firstRequest }] of this.#signs.latest) {
       const [serial, partition] = partsOf(key);
-      const [topic, server] = [topics[serial], first.server];
+      const [topic, server] = [topics[serial], firstRequest.server];
       if (topic !== undefined && (which !== 'eventful' || this.#hasSeveralLeaders(topic, partition, server)))
         yield { topic, partition, server };
     }
@@ -314,7 +314,7 @@ export class Topics extends PerClusterStore {
       if (!change.isRefuted) this.idChanges.push(change);
       this.#byFormerId.set(formerId, change);
     }
-    known.createdAgain = to.last;
+    known.createdAgain = to.answeredAt;
     known.highestCount = null;
     for (let partition = 0; this.#delete(known, partition); ) partition++;
   }
@@ -322,7 +322,7 @@ export class Topics extends PerClusterStore {
   #hasSeveralLeaders(topic: string, partition: number, server: Server): boolean {
     let known = this.partition(topic, partition, server)?.leader ?? null;
     return this.signsOf(topic, partition, server).some((sign) => {
-      const leader = sign.kind === 'named' ? sign.leader : this.brokers.nodeAt(sign.first.server);
+      const leader = sign.kind === 'named' ? sign.leader : this.brokers.nodeAt(sign.firstRequest.server);
       known ??= leader;
       return leader !== null && leader !== known;
     });
@@ -383,7 +383,7 @@ export class Topics extends PerClusterStore {
 }
 
 function mayPrecedeCreation(sign: LeaderSign, { createdAgain }: KnownTopic): boolean {
-  return createdAgain !== null && leastElapsed(createdAgain, sign.kind === 'named' ? sign.first.last : sign.last) < 0;
+  return createdAgain !== null && leastElapsed(createdAgain, sign.kind === 'named' ? sign.firstRequest.answeredAt : sign.last) < 0;
 }
 
 /** An ISR changes within a leader epoch, and Metadata lacks the partition epoch that would give the order (KIP-497). */

@@ -183,8 +183,8 @@ export class Traffic extends Store {
       known.flows = withItem(known.flows, flow, ({ clientSerial }) => clientSerial);
     }
     // A request without a response is reported late.
-    if (request.responseState === 'answered' || isAfter(request.last, flow.request.last)) flow.request = request;
-    if (isAfter(flow.first, request.first)) flow.first = request.first;
+    if (request.responseState === 'answered' || isAfter(request.answeredAt, flow.request.answeredAt)) flow.request = request;
+    if (isAfter(flow.first, request.sentAt)) flow.first = request.sentAt;
     flow.principal = request.principal ?? flow.principal;
     flow.requests++;
     flow.hasResponse ||= latencyNanos >= 0;
@@ -206,7 +206,7 @@ export class Traffic extends Store {
     if (errorCode === 0) {
       noteLogStart(log, request, event.logStartOffset);
       if (batches.count === 1 && batches.bytes > (flow.largestAccepted?.bytes ?? 0))
-        flow.largestAccepted = { bytes: batches.bytes, at: request.first };
+        flow.largestAccepted = { bytes: batches.bytes, at: request.sentAt };
       // The response to an idempotent retry has the batch's own timestamp, whatever the type (`UnifiedLog.append`).
       const mayBeRetry = batches.producerId >= 0 && (appendTime === batches.maxTimestamp || batches.maxTimestamp < 0);
       if (appendTime === -1) log.timestampType = 'CreateTime';
@@ -219,7 +219,7 @@ export class Traffic extends Store {
     const earlier = this.#retries.replaced(serial, event);
     // A rejected retry doesn't show whether an earlier attempt without a response was written.
     const isStillOpen = earlier?.outcome === 'unconfirmed' && outcome === 'refused';
-    const attempt = isStillOpen ? earlier : { flow, log, outcome, batches, time: secondsOf(request.first) };
+    const attempt = isStillOpen ? earlier : { flow, log, outcome, batches, time: secondsOf(request.sentAt) };
     if (earlier !== undefined) count(earlier, -1);
     const isPart = earlier === undefined && this.#splits.isPart(event);
     if (isPart) count({ ...attempt, outcome: 'refused' }, -1);
@@ -243,7 +243,7 @@ export class Traffic extends Store {
     }
     flow.codecs |= batches.codecs;
     if (batches.problem !== null) flow.uncounted++;
-    if (batches.bytes > 0) addVolume(flow, secondsOf(event.request.last), batches, 1);
+    if (batches.bytes > 0) addVolume(flow, secondsOf(event.request.answeredAt), batches, 1);
     const log = this.watermarks(event);
     if (log === null) return null;
     // Fetched records may be older than a change of the topic's type, so a Produce response outranks them.
@@ -292,8 +292,8 @@ export class Traffic extends Store {
     const end = baseOffset + batches.records;
     if (baseOffset < 0 || end <= (highWatermark.value ?? 0)) return;
     if (acks !== ACKS_ALL && this.#states.partition(topic, partition, request.server)?.isr.length !== 1) return;
-    if (highWatermark.value === null) highWatermark.set(request.first, baseOffset);
-    highWatermark.set(request.last, end);
+    if (highWatermark.value === null) highWatermark.set(request.sentAt, baseOffset);
+    highWatermark.set(request.answeredAt, end);
   }
 
   /** Like {@link logOf}, but adds the entry if there is none. Null if the limit has been reached. */
@@ -336,9 +336,9 @@ export class Traffic extends Store {
 }
 
 /** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
-export function observe(gauge: Gauge, { first, last }: RequestInfo, offset: number): void {
-  const isStale = offset < (gauge.value ?? 0) && earliestSeconds(first, gauge.seen) <= (gauge.last?.time ?? 0);
-  if (offset >= 0 && !isStale) gauge.set(last, offset);
+export function observe(gauge: Gauge, { sentAt, answeredAt }: RequestInfo, offset: number): void {
+  const isStale = offset < (gauge.value ?? 0) && earliestSeconds(sentAt, gauge.seen) <= (gauge.last?.time ?? 0);
+  if (offset >= 0 && !isStale) gauge.set(answeredAt, offset);
 }
 
 /** The earliest time that a packet can have by the clock of another packet's capture. */
@@ -347,10 +347,10 @@ function earliestSeconds(packet: PacketPosition, other: PacketPosition | null): 
 }
 
 /** A response that had to wait may have an offset from before a deletion. */
-function noteLogStart(log: PartitionLog, { first }: RequestInfo, offset: number): void {
-  if (offset < 0 || (offset < (log.logStartOffset ?? 0) && log.logStartSeen !== null && leastElapsed(log.logStartSeen, first) < 0)) return;
+function noteLogStart(log: PartitionLog, { sentAt }: RequestInfo, offset: number): void {
+  if (offset < 0 || (offset < (log.logStartOffset ?? 0) && log.logStartSeen !== null && leastElapsed(log.logStartSeen, sentAt) < 0)) return;
   log.logStartOffset = offset;
-  log.logStartSeen = first;
+  log.logStartSeen = sentAt;
 }
 
 function flowOf(topic: TopicTraffic | undefined, { client, server }: RequestInfo, role: Role, topics: Topics): Flow | undefined {
@@ -395,7 +395,7 @@ function newFlow(request: RequestInfo, role: Role, nameOrId: string, resolution:
     topic: null,
     group: null,
     request,
-    first: request.first,
+    first: request.sentAt,
     principal: null,
     shareGroup: null,
     requests: 0,

@@ -27,9 +27,9 @@ export interface Write {
 
 /** The requests of a transaction that were refused because it was over. */
 export interface Refusals {
-  readonly first: RequestInfo;
+  readonly firstRequest: RequestInfo;
   readonly errorCode: number;
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
 }
 
 /** One transaction, as far as the capture shows it. */
@@ -45,7 +45,7 @@ export class Transaction {
    */
   readonly writes = new Map<PartitionLog, Write[]>();
   /** Its latest accepted request. */
-  latest: RequestInfo;
+  lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
   ended: PacketPosition | null = null;
   /** That evidence is a transaction marker. */
@@ -68,7 +68,7 @@ export class Transaction {
   constructor(producer: ProducerOfId, client: Client, request: RequestInfo, timeoutMillis: number | null) {
     this.producer = producer;
     this.client = client;
-    this.request = this.latest = request;
+    this.request = this.lastRequest = request;
     this.timeoutMillis = timeoutMillis;
   }
 
@@ -87,12 +87,12 @@ export class Transaction {
 
   /** The timeout runs from the first partition or group that is added (`TransactionMetadata.txnStartTimestamp`). */
   isOverdueAt(at: PacketPosition | null): boolean {
-    return this.timeoutMillis !== null && elapsed(this.request.first, at) > this.timeoutMillis;
+    return this.timeoutMillis !== null && elapsed(this.request.sentAt, at) > this.timeoutMillis;
   }
 
   /** Whether a request may have ended this transaction. The marker that a request causes may be seen before its response. */
-  mayBeEndedBy({ first }: RequestInfo): boolean {
-    return this.ended === null || !isAfter(first, this.ended);
+  mayBeEndedBy({ sentAt }: RequestInfo): boolean {
+    return this.ended === null || !isAfter(sentAt, this.ended);
   }
 
   /** Whether a batch certainly belongs to this transaction: a marker takes an offset, so none can lie between adjacent batches. */

@@ -112,7 +112,7 @@ export class Transactions extends PerClusterStore {
   /** Whether a request was refused because its transaction had timed out. */
   isRefusedAfterTimeout(request: RequestInfo, transactionalId: string): boolean {
     const transactions = this.#ids.get(request.server, transactionalId)?.transactions ?? [];
-    return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === request && isTimedOut);
+    return transactions.some(({ refusals, isTimedOut }) => refusals?.lastRequest === request && isTimedOut);
   }
 
   /** The transaction that a request names by its producer id and epoch, if it is still kept. */
@@ -160,10 +160,10 @@ export class Transactions extends PerClusterStore {
     const latest = state.transactions.at(-1);
     if (timeoutMillis !== null) state.init = { client: request.client, timeoutMillis };
     if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(request)) return;
-    latest.ended ??= request.first;
+    latest.ended ??= request.sentAt;
     // Without CONCURRENT_TRANSACTIONS, the transaction may have committed at a coordinator outside the capture.
     if (latest.hasGap || (timeoutMillis !== null && !latest.isWatched)) return;
-    latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(request.first) ? 'coordinator' : 'new-instance';
+    latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(request.sentAt) ? 'coordinator' : 'new-instance';
     latest.settle('aborted');
     this.#lastEnd = { request, transaction: latest };
   }
@@ -176,7 +176,7 @@ export class Transactions extends PerClusterStore {
     const laterBy = latest?.producer.producerId === producer.producerId ? producer.producerEpoch - latest.producer.producerEpoch : 1;
     if (client === undefined || laterBy < 0) return undefined;
     if (laterBy > 0 || latest?.ended !== null) return this.#begin(state, request, producer, client);
-    latest.latest = request;
+    latest.lastRequest = request;
     return latest;
   }
 
@@ -207,7 +207,7 @@ export class Transactions extends PerClusterStore {
     const isFirstEnd = transaction.outcome === null || (transaction.endedBy !== 'client' && transaction.refusals === null);
     // In v2 the coordinator also accepts the abort of a transaction that it has aborted itself.
     if (transaction.mayBeEndedBy(request) || outcome === 'committed') transaction.endedBy = 'client';
-    transaction.ended ??= request.first;
+    transaction.ended ??= request.sentAt;
     if (outcome === null) return;
     if (isFirstEnd) this.#lastEnd = { request, transaction };
     transaction.settle(outcome);
@@ -219,11 +219,11 @@ export class Transactions extends PerClusterStore {
     const state = this.#stateOf(request, producer.transactionalId);
     const transaction = sentIn(state, request, producer);
     if (transaction === undefined || transaction.endedBy === 'client') return;
-    if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(request.last)) return;
+    if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(request.answeredAt)) return;
     if (transaction.refusals === null) this.#lastEnd = { request, transaction };
-    transaction.refusals ??= { first: request, latest: request, errorCode };
-    transaction.refusals.latest = request;
-    transaction.ended ??= request.last;
+    transaction.refusals ??= { firstRequest: request, lastRequest: request, errorCode };
+    transaction.refusals.lastRequest = request;
+    transaction.ended ??= request.answeredAt;
     if (state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
   }
 
@@ -231,12 +231,12 @@ export class Transactions extends PerClusterStore {
   markerWritten(request: RequestInfo, producerId: number, producerEpoch: number, outcome: Outcome): void {
     const state = this.#byProducerId.get(request.server, producerId);
     const transaction = state?.transactions.findLast(
-      (each) => each.producer.producerId === producerId && isAfter(request.first, each.request.last),
+      (each) => each.producer.producerId === producerId && isAfter(request.sentAt, each.request.answeredAt),
     );
     const laterBy = producerEpoch - (transaction?.producer.producerEpoch ?? Number.NaN);
     if (!state || !transaction || (laterBy !== 0 && laterBy !== 1)) return;
     state.hasMarkers = true;
-    markEnd(transaction, request.first);
+    markEnd(transaction, request.sentAt);
     if (outcome === 'aborted' && laterBy === 1 && state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
     else transaction.settle(outcome);
   }
@@ -255,7 +255,7 @@ export class Transactions extends PerClusterStore {
       const writes = logs.flatMap((log) => transaction.writes.get(log) ?? []);
       const [write] = writes;
       if (write === undefined || offset < write.firstOffset) continue;
-      markEnd(transaction, request.last);
+      markEnd(transaction, request.answeredAt);
       if (abortedFrom === null || abortedFrom > write.firstOffset || offset < write.nextOffset) continue;
       if (state.hasCoordinator && !transaction.hasGap && laterBy === 1) abortByCoordinator(transaction);
       // The writes to other partitions may belong to other transactions, whose EndTxn the capture lacks.
@@ -271,7 +271,7 @@ export class Transactions extends PerClusterStore {
     const { transactionalId, init, transactions } = state;
     const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
     const previous = transactions.at(-1);
-    if (previous !== undefined) previous.ended ??= request.first;
+    if (previous !== undefined) previous.ended ??= request.sentAt;
     if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#budget.isUsedUp)) this.#retire(transactions);
     if (!this.#budget.take()) return undefined;
     const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, request, timeoutMillis);
@@ -313,10 +313,10 @@ export class Transactions extends PerClusterStore {
 }
 
 /** The transaction that a request belongs to. This may not be the latest one, because a request without a response is reported late. */
-function sentIn({ transactions }: IdState, { first }: RequestInfo, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
+function sentIn({ transactions }: IdState, { sentAt }: RequestInfo, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
   return transactions.findLast(
     ({ producer, request }) =>
-      producer.producerId === producerId && producer.producerEpoch === producerEpoch && !isAfter(request.first, first),
+      producer.producerId === producerId && producer.producerEpoch === producerEpoch && !isAfter(request.sentAt, sentAt),
   );
 }
 

@@ -43,7 +43,7 @@ function isForwardedBehindNat(write: ConfigWrite, copy: ConfigWrite, brokers: Br
 /** A connection that was captured at both ends appears twice, with the same addresses and ports. */
 function isCapturedTwice(write: ConfigWrite, copy: ConfigWrite): boolean {
   return (
-    (write.stream !== copy.stream || write.first.capture !== copy.first.capture) &&
+    (write.stream !== copy.stream || write.sentAt.capture !== copy.sentAt.capture) &&
     !isEnvelope(write) &&
     write.endpoint === copy.endpoint &&
     write.server === copy.server &&
@@ -55,7 +55,7 @@ function isCapturedTwice(write: ConfigWrite, copy: ConfigWrite): boolean {
 function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
   return (
     isEnvelope(copy) &&
-    write.forwardedIn?.capture !== copy.first.capture &&
+    write.forwardedIn?.capture !== copy.sentAt.capture &&
     write.client === copy.client &&
     copy.forwarder === (write.forwarder ?? brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
     brokers.mayBeOneCluster(write.server, copy.server) &&
@@ -63,13 +63,13 @@ function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers:
   );
 }
 
-function isEnvelope({ forwardedIn, first }: ConfigWrite): boolean {
-  return forwardedIn === first;
+function isEnvelope({ forwardedIn, sentAt }: ConfigWrite): boolean {
+  return forwardedIn === sentAt;
 }
 
 function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
   if (!isEnvelope(copy) || isEnvelope(write)) return false;
-  return !isAfter(write.first, copy.first) && (write.errorCode === null || !isAfter(copy.first, write.last));
+  return !isAfter(write.sentAt, copy.sentAt) && (write.errorCode === null || !isAfter(copy.sentAt, write.answeredAt));
 }
 
 function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
@@ -79,5 +79,5 @@ function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
 function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
   const hasSameOutcome =
     write.validateOnly === copy.validateOnly && (write.errorCode ?? copy.errorCode) === (copy.errorCode ?? write.errorCode);
-  return hasSameOutcome && Math.abs(elapsed(write.first, copy.first)) <= MAX_LAG_MILLIS && hasSameEdits(write, copy);
+  return hasSameOutcome && Math.abs(elapsed(write.sentAt, copy.sentAt)) <= MAX_LAG_MILLIS && hasSameEdits(write, copy);
 }

@@ -103,13 +103,13 @@ function quotaValue(quota: Quota | null | undefined): QuotaValue {
 
 function changeMembers(step: Step<unknown, unknown>, isSame: boolean, { packets, scope }: ConfigOptions): AccessChangeMembers {
   const { request, isChange, previous, before } = step;
-  const { client, endpoint, principal, apiKey, server, first, last } = request;
+  const { client, endpoint, principal, apiKey, server, sentAt, answeredAt } = request;
   const clusterId = clusterIdOf(scope.model, server);
   return {
     ...(clusterId === null ? {} : { clusterId }),
-    notBefore: isoTime(!isChange && previous ? previous.last : first),
-    notAfter: isoTime(last),
-    by: isChange ? { ...packets.ref(first), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal } : null,
+    notBefore: isoTime(!isChange && previous ? previous.last : sentAt),
+    notAfter: isoTime(answeredAt),
+    by: isChange ? { ...packets.ref(sentAt), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal } : null,
     effect: before === undefined ? 'unknown' : isSame ? 'none' : 'changed',
   };
 }

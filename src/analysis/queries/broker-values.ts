@@ -90,7 +90,7 @@ function startsOf({ resource, facts }: View, history: ConfigHistory, options: Ti
     value === null &&
     history
       .causesOf(resource, key, { server, to: reported(resource, value, source), notBefore: last, notAfter: at })
-      .by.some(({ write }) => isAfter(write.last, last));
+      .by.some(({ write }) => isAfter(write.answeredAt, last));
   const all = isOfLog(facts) ? loggedRuns(resource, facts, history) : runsOf(facts, isWanted, isRewritten);
   const starts = new Map<PacketPosition, Start[]>();
   for (const [key, seen] of all) {
@@ -141,9 +141,9 @@ function withUnset(changes: readonly ConfigChange[], runs: readonly Run[]): Run[
   const set = changes.findLast((change) => mayHaveEffect(change) && !isAfter(change.at, first));
   const deleted = changes.find((change) => mayHaveEffect(change) && isAfter(change.notAfter, last));
   return [
-    ...unset(set?.from.isSet === false ? set.by?.first : undefined),
+    ...unset(set?.from.isSet === false ? set.by?.sentAt : undefined),
     ...runs,
-    ...unset(deleted?.to.isSet === false ? deleted.by?.last : undefined),
+    ...unset(deleted?.to.isSet === false ? deleted.by?.answeredAt : undefined),
   ];
 }
 

@@ -49,7 +49,7 @@ export function causeMembers(
   // `Object.assign` is used because objects built by spreading are larger and slower to create.
   const membersOf = ({ write, edit }: Cause): CauseMembers =>
     Object.assign(
-      packets.ref(write.first),
+      packets.ref(write.sentAt),
       {
         apiName: codeName(apiNames, write.apiKey),
         clientId: write.client.id,

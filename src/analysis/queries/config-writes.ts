@@ -15,8 +15,8 @@ export function* alterationRows(model: Model, options: ConfigOptions): Generator
   for (const write of chosenWrites(model, options).filter((each) => !isCreation(each))) {
     yield {
       type: 'alteration',
-      time: isoTime(write.first),
-      ...options.packets.ref(write.first),
+      time: isoTime(write.sentAt),
+      ...options.packets.ref(write.sentAt),
       apiKey: write.apiKey,
       apiName: codeName(apiNames, write.apiKey),
       ...senderMembers(write),
@@ -34,8 +34,8 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
   for (const write of chosenWrites(model, options).filter(isCreation)) {
     yield {
       type: 'created',
-      time: isoTime(write.first),
-      ...options.packets.ref(write.first),
+      time: isoTime(write.sentAt),
+      ...options.packets.ref(write.sentAt),
       topic: write.resource.name,
       configs: Object.fromEntries(changesOf(write, options).map(({ key, value }) => [key, value])),
       ...outcomeMembers(write),
@@ -56,15 +56,15 @@ const deletions = derived(({ operations, topics }) =>
 export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
   const all = deletions(model).get(write.resource.name) ?? [];
-  const start = countUntil(all, write.first, ({ request }) => request.first);
+  const start = countUntil(all, write.sentAt, ({ request }) => request.sentAt);
   const next = all.slice(start, start + LOOK_BACK).find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
-  if (next === undefined || !scope.overlaps(next.request.first, null)) return {};
-  const { first, client, endpoint, principal } = next.request;
-  return { deleted: { time: isoTime(first), ...packets.ref(first), clientId: client.id, client: endpoint, principal } };
+  if (next === undefined || !scope.overlaps(next.request.sentAt, null)) return {};
+  const { sentAt, client, endpoint, principal } = next.request;
+  return { deleted: { time: isoTime(sentAt), ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal } };
 }
 
 function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
-  const hasKey = ({ first }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.hasExchange(first);
+  const hasKey = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.hasExchange(sentAt);
   return configs.writes().filter((write) => scope.hasRequest(write) && scope.hasResource(write.resource) && hasKey(write));
 }
 

@@ -107,7 +107,7 @@ function isReported(offset: Offset): offset is ShareOffset {
 function reportedLagMembers(known: readonly ShareOffset[]): LagMembers {
   const lag = lagSum(known);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
-  const time = isoTime(spanOf(known.map(({ latest }) => latest.request.last)).first);
+  const time = isoTime(spanOf(known.map(({ latest }) => latest.request.answeredAt)).first);
   const firstLag = known.every(({ first }) => first.lag !== null) ? sumOf(known, ({ first }) => first.lag ?? 0) : null;
   return { ...UNKNOWN_LAG, lag, firstLag, lastKnown: time === null ? null : { time, lag }, isShareGroup: true };
 }

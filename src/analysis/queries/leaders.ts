@@ -58,7 +58,7 @@ export class LeaderQuery {
     const { model } = this.#scope;
     const { leading } = this.#at(partition);
     if (leading !== undefined) return leading.leader < 0 ? null : brokerWithId(model, leading.leader, leading.server);
-    const [broker = null, other] = new Set(leaderSignsOf(model, partition).map(({ first }) => brokerAt(model, first.server)));
+    const [broker = null, other] = new Set(leaderSignsOf(model, partition).map(({ firstRequest }) => brokerAt(model, firstRequest.server)));
     return other === undefined ? broker : null;
   }
 

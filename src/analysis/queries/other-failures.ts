@@ -122,10 +122,10 @@ export function leaderChangeCoverage(model: Model, found: readonly Found[]): (fa
 /** Returns a test of whether an error only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
 function restartCoverage(model: Model): (failure: Failure) => boolean {
   const stops = outages(model).filter(({ kind }) => kind !== 'unresponsive');
-  return ({ code, count, request, latest }) => {
+  return ({ code, count, request, lastRequest }) => {
     if (!sessionErrors.has(code)) return false;
-    const before = [request, latest].map(({ server, last }) =>
-      stops.filter(({ servers, first }) => servers.includes(server) && isAfter(last, first)),
+    const before = [request, lastRequest].map(({ server, answeredAt }) =>
+      stops.filter(({ servers, first }) => servers.includes(server) && isAfter(answeredAt, first)),
     );
     return before.every((own) => own.length > 0) && count <= new Set(before.flat()).size;
   };

@@ -37,7 +37,10 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
 
 function isChosen(scope: Scope, { group, participants, absent, left, first, last }: Rebalance): boolean {
   const hasTopic = ({ topics = [] }: Participant) => topics.some((name) => scope.hasResource({ type: TOPIC, name }));
-  const requests = [...participants.flatMap(({ join, sync }) => [join, sync]), ...[...absent, ...left].map(({ latest }) => latest)];
+  const requests = [
+    ...participants.flatMap(({ join, sync }) => [join, sync]),
+    ...[...absent, ...left].map(({ lastRequest }) => lastRequest),
+  ];
   const hasRequest = scope.overlaps(first, last) && requests.some((request) => request && scope.hasRequest(request));
   return hasRequest && (scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasTopic));
 }
@@ -47,7 +50,7 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
   const [waitedFor, neverSynced] = [new Set<Member | undefined>([...late, ...absent]), new Set<Member | undefined>(unsynced)];
   const row = (facts: Partial<Participant> & Pick<Participant, 'memberId'>, outcome: RebalanceMember['outcome']): RebalanceMember => {
     const { memberId, member, join, sync, topics, assignment } = facts;
-    const request = join ?? sync ?? member?.latest;
+    const request = join ?? sync ?? member?.lastRequest;
     return {
       memberId,
       clientId: request?.client.id ?? null,

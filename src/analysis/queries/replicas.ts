@@ -63,7 +63,7 @@ export class ReplicaQuery {
     if (!reassignment?.target || this.#mayBeOfDeletedTopic(partition, reassignment.request)) return null;
     const { request, target, adding, isRemoving } = reassignment;
     const listing = this.#details.listings.get(request.server, 'latest');
-    if (listing && isAfter(listing.first, request.last)) return null;
+    if (listing && isAfter(listing.sentAt, request.answeredAt)) return null;
     const { replicas, isr, stateTime } = this.#leaders.members(partition);
     const hasTarget = replicas?.length === target.length && target.every((nodeId) => replicas.includes(nodeId));
     // The old replicas are removed last (KIP-455), and a new one may have left the ISR since then.
@@ -80,7 +80,7 @@ export class ReplicaQuery {
         Array.from(log.followers, ([nodeId, follower]) => ({ nodeId, follower, log, from: brokerAt(model, follower.request.server) })),
       )
       .filter(({ follower }) => !this.#mayBeOfDeletedTopic(partition, follower.request))
-      .sort((one, other) => compareTimes(one.follower.request.first, other.follower.request.first));
+      .sort((one, other) => compareTimes(one.follower.request.sentAt, other.follower.request.sentAt));
     const leader = leaderId === null ? (seen.at(-1)?.from ?? null) : this.#leaders.leadingBroker(partition);
     const highWatermark = logsOf(model, filteredCounts.offsets.traffic).get(partition)?.highWatermark.value ?? -1;
     const adding = this.#adding(partition);
@@ -108,9 +108,9 @@ export class ReplicaQuery {
     });
   }
 
-  #mayBeOfDeletedTopic({ topic }: Partition, { last }: RequestInfo): boolean {
+  #mayBeOfDeletedTopic({ topic }: Partition, { answeredAt }: RequestInfo): boolean {
     const replacement = lastReplacementOf(this.#scope.model, topic);
-    return replacement !== undefined && leastElapsed(replacement.last, last) < 0;
+    return replacement !== undefined && leastElapsed(replacement.last, answeredAt) < 0;
   }
 
   /** Null unless a response shows whether the partition is being reassigned. */
@@ -132,6 +132,6 @@ export function delayOf(delays: readonly SparseTimeHistogram[]): ReplicaRow['del
 }
 
 /** Whether the state of a partition was last seen before a request. */
-function isOlder(stateTime: string | null, { first }: RequestInfo): boolean {
-  return stateTime === null || elapsed(parseIsoTime(stateTime), first) > 0;
+function isOlder(stateTime: string | null, { sentAt }: RequestInfo): boolean {
+  return stateTime === null || elapsed(parseIsoTime(stateTime), sentAt) > 0;
 }

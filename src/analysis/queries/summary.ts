@@ -205,9 +205,17 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
 
 function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const { request, apiVersion, outcome } of scope.model.requests.unsupported.values()) {
-    if (!scope.hasExchange(request.first)) continue;
-    const { client, endpoint, apiKey, first } = request;
-    yield { type: 'unsupported', clientId: client.id, client: endpoint, ...apiMembers(apiKey), apiVersion, ...packets.ref(first), outcome };
+    if (!scope.hasExchange(request.sentAt)) continue;
+    const { client, endpoint, apiKey, sentAt } = request;
+    yield {
+      type: 'unsupported',
+      clientId: client.id,
+      client: endpoint,
+      ...apiMembers(apiKey),
+      apiVersion,
+      ...packets.ref(sentAt),
+      outcome,
+    };
   }
   for (const { request, apiVersion, requests } of scope.filteredCounts.requests.requests.belowKafka4.values()) {
     const minimum = apiFacts(request.apiKey)?.minimumInKafka4 ?? null;

@@ -191,7 +191,7 @@ export class TrafficQuery {
       recordsPerBatch: batches === 0 ? null : rounded(flow.records / batches),
       latencyMs: flow.latency.percentiles(),
       firstTime: isoTime(flow.first),
-      lastTime: isoTime(request.last),
+      lastTime: isoTime(request.answeredAt),
       bytesOverTime: this.#bytesOverTime([flow]),
     };
   }
@@ -265,7 +265,7 @@ export class TrafficQuery {
     for (const offset of largestFirst(this.#offsets, (each) => lagOf(each) ?? -1)) {
       const { value, seen } = isCommitted(offset)
         ? offset.committed
-        : { value: offset.latest.startOffset, seen: offset.latest.request.last };
+        : { value: offset.latest.startOffset, seen: offset.latest.request.answeredAt };
       const log = isCommitted(offset) ? offset.log : logsOf(this.#model, this.#scope.filteredCounts.offsets.traffic).get(offset.partition);
       yield {
         type: 'lag',

@@ -10,22 +10,22 @@ import type { Handler, ReadExchange } from './handler.ts';
 
 export function activityHandler(activity: Activity): Handler {
   return {
-    DescribeConfigs: ({ request }) => activity.describesByClientId.of(request.client.id).add(secondsOf(request.first), 1, 0),
+    DescribeConfigs: ({ request }) => activity.describesByClientId.of(request.client.id).add(secondsOf(request.sentAt), 1, 0),
     anyApi(exchange) {
       const { request, decoded } = exchange;
-      if (activity.start === null || isAfter(activity.start, request.first)) activity.start = request.first;
-      if (activity.end === null || isAfter(request.last, activity.end)) activity.end = request.last;
+      if (activity.start === null || isAfter(activity.start, request.sentAt)) activity.start = request.sentAt;
+      if (activity.end === null || isAfter(request.answeredAt, activity.end)) activity.end = request.answeredAt;
       if (decoded.response === null) return;
       const server = activity.servers.of(request.server);
       server.isController ||= controllerApis.has(request.apiKey);
-      server.responses.add(secondsOf(request.last), 1, 0);
-      server.latency.add(secondsOf(request.first), latencyWithoutWaitNanos(exchange));
+      server.responses.add(secondsOf(request.answeredAt), 1, 0);
+      server.latency.add(secondsOf(request.sentAt), latencyWithoutWaitNanos(exchange));
       const codes: number[] = [];
       firstError(decoded.response, (code) => {
         if (!isRoutineError(request.apiKey, code) && !codes.includes(code)) codes.push(code);
         return false;
       });
-      for (const code of codes) activity.errorsByCode.of(code).add(secondsOf(request.last), 1, 0);
+      for (const code of codes) activity.errorsByCode.of(code).add(secondsOf(request.answeredAt), 1, 0);
     },
   };
 }

@@ -23,7 +23,7 @@ export const offers: Handler = {
     server.offer = {
       versions: new Map(known.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }])),
       bytes,
-      at: request.last,
+      at: request.answeredAt,
     };
   },
   requestStarted(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
@@ -54,7 +54,7 @@ export const bootstraps: Handler = {
     if (responseBody.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
     bootstrap.namesTopics ||= Boolean(requestBody?.topics?.length);
-    bootstrap.last = request.last;
+    bootstrap.last = request.answeredAt;
   },
   DescribeConfigs({ request, responseBody }, model) {
     for (const result of responseBody?.results ?? []) {
@@ -74,5 +74,5 @@ function newBootstrap(request: RequestInfo, brokers: readonly { readonly host: s
     const host = hostOf(address);
     return { address, host, port: portOf(address), isLoopback: isLoopback(address), isName: isIP(host) === 0 };
   });
-  return { request, advertised, isRemote: isRemote(request), requests: 0, namesTopics: false, last: request.last };
+  return { request, advertised, isRemote: isRemote(request), requests: 0, namesTopics: false, last: request.answeredAt };
 }

@@ -41,7 +41,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         requestBody.resources.filter(({ configurationKeys }) => configurationKeys?.length),
         idOf,
       );
-      const mayExtend = (at: PacketPosition) => mayMerge(at, request.last);
+      const mayExtend = (at: PacketPosition) => mayMerge(at, request.answeredAt);
       for (const result of responseBody.results) {
         const resource = resourceOf(result);
         if (result.errorCode !== 0) continue;
@@ -80,7 +80,7 @@ export function writtenConfigs(): Handler {
       if (batches?.bytes && batches.problem === null) model.configs.fetchedLog(batches, clusterId, request);
       for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
         const millis = Number(timestamp);
-        const at = { ...request.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
+        const at = { ...request.answeredAt, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
         const record = { key, value, isOfCreation, offset: request.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
         // A starting broker fetches the TopicRecords of all topics. One matters only as the end of a topic that is known.
         if (key === null && isOfCreation && (record.offset === null || !model.configs.get(TOPIC, resource.name))) continue;
@@ -105,15 +105,15 @@ const readDeletion: ExchangeHook<'DeleteTopics'> = ({ request, responseBody, dec
 type Asked = Pick<ConfigWrite, 'validateOnly' | 'resource' | 'edits' | 'created' | 'layout' | 'errorCode' | 'errorMessage'>;
 
 function writeOf(request: RequestInfo, { forwarded, exchange }: DecodedExchange, { brokers }: Model, asked: Asked): ConfigWrite {
-  const { client, endpoint, principal, server, apiKey, first, last, responseState } = request;
+  const { client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState } = request;
   const { apiVersion, correlationId } = forwarded ?? exchange;
   const { validateOnly, resource, edits, created, layout, errorCode, errorMessage } = asked;
   // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
   return {
-    client, endpoint, principal, server, apiKey, first, last, responseState, apiVersion, correlationId, validateOnly,
+    client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState, apiVersion, correlationId, validateOnly,
     resource, edits, created, layout, errorCode, errorMessage,
     stream: exchange.connection.stream,
-    forwardedIn: forwarded && first,
+    forwardedIn: forwarded && sentAt,
     forwarder: forwarded && exchange.clientId && utf8Text(exchange.clientId),
     reportedClusterId: brokers.reportedClusterOf(server),
   };

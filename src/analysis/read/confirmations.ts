@@ -10,8 +10,8 @@ export const confirmations: Handler = {
     if (nodeId < 0 || decoded.isOfMetadataLog) return;
     if (replicationLink !== null && unconfirmedSince !== null) {
       const beyondCaptureMillis = transitTime === null ? 0 : transitTime.betweenTapsMillis + transitTime.toServerMillis;
-      const millis = elapsed(unconfirmedSince, request.first) + beyondCaptureMillis;
-      model.confirmations.confirmed(replicationLink, unconfirmedSince, request.first, millis);
+      const millis = elapsed(unconfirmedSince, request.sentAt) + beyondCaptureMillis;
+      model.confirmations.confirmed(replicationLink, unconfirmedSince, request.sentAt, millis);
     }
   },
 

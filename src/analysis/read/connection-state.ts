@@ -35,7 +35,7 @@ export class ConnectionState {
   answeredAt: PacketPosition | null = null;
   answeredOffset = 0;
   /** The request of its first call. */
-  firstRequest: PacketPosition | null = null;
+  firstRequestAt: PacketPosition | null = null;
   /** The latest request that was declared unanswered since the latest response. */
   unanswered: Unanswered | null = null;
   /** The number of Produce requests with acks=0, and the size of the largest. */
@@ -91,11 +91,11 @@ export class ConnectionState {
   }
 
   /** Describes a request on this connection, which begins in the packet `first`. */
-  requestInfo(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, first: PacketPosition): RequestInfo {
-    const last = response?.last ?? first;
+  requestInfo(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, sentAt: PacketPosition): RequestInfo {
+    const answeredAt = response?.last ?? sentAt;
     const { server, connection } = this;
     const { client: endpoint, principal = null } = connection;
-    return { client: this.client(clients, clientId), endpoint, principal, server, apiKey, first, last, responseState };
+    return { client: this.client(clients, clientId), endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };
   }
 
   /** The sender of a request on this connection. */

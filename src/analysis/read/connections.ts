@@ -50,7 +50,7 @@ export const connections: Handler = {
     const { request: requestInfo, connectionState } = exchange;
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
-      if (connectionState.unanswered?.request.first.number === requestInfo.first.number)
+      if (connectionState.unanswered?.request.sentAt.number === requestInfo.sentAt.number)
         connectionState.unanswered.allowedWait = allowedWaitOf(requestInfo.apiKey, exchange);
       return;
     }
@@ -75,10 +75,10 @@ export const connections: Handler = {
     // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding begins at one.
     if (
       (requestInfo.apiKey !== PRODUCE || exchange.decoded.response?.hasErrorCode) &&
-      elapsed(requestInfo.first, requestInfo.last) > QUICK_MILLIS
+      elapsed(requestInfo.sentAt, requestInfo.answeredAt) > QUICK_MILLIS
     ) {
-      model.connections.requestOfSlowResponse.set(requestInfo.last, requestInfo.first);
-      if (response.first !== requestInfo.last) model.connections.requestOfSlowResponse.set(response.first, requestInfo.first);
+      model.connections.requestOfSlowResponse.set(requestInfo.answeredAt, requestInfo.sentAt);
+      if (response.first !== requestInfo.answeredAt) model.connections.requestOfSlowResponse.set(response.first, requestInfo.sentAt);
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;

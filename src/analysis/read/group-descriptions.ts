@@ -38,8 +38,9 @@ function readGroup(
   const { groupId } = group;
   const checksum = checksumOf(decoded.response, entryOf(group));
   const known = descriptions.of(groupId, request.server);
-  if (known?.checksum === checksum) known.confirmed = request.last;
-  else descriptions.described({ groupId, state: group.groupState, members: readMembers(), request, confirmed: request.last, checksum });
+  if (known?.checksum === checksum) known.confirmed = request.answeredAt;
+  else
+    descriptions.described({ groupId, state: group.groupState, members: readMembers(), request, confirmed: request.answeredAt, checksum });
 }
 
 function checksumOf({ bytes, origin, tape }: Decoded, entry: number): number {

@@ -105,13 +105,13 @@ function joinsStableGroup({ request, requestBody, responseBody }: ReadExchange<'
   // A consumer group has no leader, and each member reaches an epoch in its own time (`classicGroupJoinToConsumerGroup`).
   if (responseBody.leader === '' && !mayBeRestart)
     return groups.member(requestBody.groupId, responseBody.memberId, request.server)?.generation === responseBody.generationId;
-  const isQuickRestart = mayBeRestart && elapsed(request.first, request.last) < AT_ONCE_MILLIS;
+  const isQuickRestart = mayBeRestart && elapsed(request.sentAt, request.answeredAt) < AT_ONCE_MILLIS;
   return groups.hadGeneration(request, requestBody.groupId, responseBody.generationId) ?? isQuickRestart;
 }
 
 /** Whether a static member that restarts during a rebalance is still in its group, and was in the previous generation. */
-function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member, join: RequestInfo, nextGeneration: number): boolean {
-  return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
+function rejoinsInTime({ end, lastRequest, generation, sessionTimeoutMillis }: Member, join: RequestInfo, nextGeneration: number): boolean {
+  return end === null && generation === nextGeneration - 1 && elapsed(lastRequest.answeredAt, join.sentAt) <= sessionTimeoutMillis;
 }
 
 function readSync(exchange: ReadExchange<'SyncGroup'>, model: Model): void {

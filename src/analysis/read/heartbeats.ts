@@ -86,8 +86,8 @@ function readChanges(
       member,
       isNew: memberEpoch === 0 || before?.isDeferred === true,
       ...joining,
-      join: { ...request, first: (before?.isDeferred ? member.request : (revocation ?? request)).first },
-      revocationMillis: revocation ? elapsed(revocation.last, request.first) : undefined,
+      join: { ...request, sentAt: (before?.isDeferred ? member.request : (revocation ?? request)).sentAt },
+      revocationMillis: revocation ? elapsed(revocation.answeredAt, request.sentAt) : undefined,
       // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
       topics: pattern && topics?.length === 0 ? undefined : topics,
       pattern: pattern || undefined,

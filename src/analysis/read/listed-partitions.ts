@@ -18,7 +18,7 @@ const [LISTENER_NOT_FOUND, REPLICA_NOT_AVAILABLE] = errorCodesOf('LISTENER_NOT_F
 const LISTENER_ERROR_VERSION = 6;
 
 /** A response to Metadata or DescribeTopicPartitions. */
-export interface Listing extends Pick<RequestInfo, 'apiKey' | 'server' | 'last'> {
+export interface Listing extends Pick<RequestInfo, 'apiKey' | 'server' | 'answeredAt'> {
   readonly apiVersion: number;
   /** The brokers that are known to have the client's listener. Null if the response lists no brokers. */
   readonly withListener: ReadonlySet<number> | null;
@@ -44,7 +44,7 @@ export function provenState(
     isr: isrNodes,
     replicas: replicaNodes,
     offlineReplicas,
-    since: listing.last,
+    since: listing.answeredAt,
     server: listing.server,
   };
   const mayOmitReplicas = errorCode === REPLICA_NOT_AVAILABLE || (leaderId < 0 && listing.apiKey === METADATA && listing.apiVersion === 0);

@@ -13,7 +13,7 @@ export const logins: Handler = {
   },
   SaslAuthenticate({ request, responseBody, connectionState }) {
     const lifetimeMillis = responseBody?.sessionLifetimeMs ?? 0;
-    if (responseBody?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: request.last, lifetimeMillis } : null;
+    if (responseBody?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: request.answeredAt, lifetimeMillis } : null;
     connectionState.usesSasl = true;
     connectionState.knowsLifetime ||= responseBody?.sessionLifetimeMs !== undefined;
   },

@@ -65,14 +65,14 @@ export class Matcher {
   countExchange(exchange: ReadExchange, isChosen: boolean): void {
     const { decoded, request, connectionState } = exchange;
     const filter = this.#filter;
-    if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(request.first, null)) this.#offsets.exchange(exchange);
+    if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(request.sentAt, null)) this.#offsets.exchange(exchange);
     if (!isChosen || filter === null) return;
     this.#volumes.exchange(exchange);
     if (filter !== this.#scope.exchanges && filter.apply(decoded) === null) return;
     if (!filter.isHeadOnly) this.#count(callOf(decoded.exchange), connectionState);
     this.#requests.exchange(exchange);
     if (filter.choosesRows && exchange.requestOutline === null)
-      this.#scope.matches.namingPackets.add(request.first).add(decoded.exchange.response?.first ?? request.first);
+      this.#scope.matches.namingPackets.add(request.sentAt).add(decoded.exchange.response?.first ?? request.sentAt);
     if (!filter.isTimeOnly) this.#noteResources(exchange);
   }
 

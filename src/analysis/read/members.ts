@@ -12,7 +12,7 @@ const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
 export function readResult(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
   if (errorCode === undefined) return;
   if (errorCode === 0) groups.accepted(member);
-  if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.latest.last;
+  if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.lastRequest.answeredAt;
   else if (instanceId) groups.identified(member, instanceId);
   if (coordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
   if (removalErrors.has(errorCode)) groups.ended(member, 'removed');

@@ -26,7 +26,7 @@ export const metadataLog: Handler = {
     const isNew = (offset: number) => offset > (logOffsets.get(request.server, 'latest') ?? -1);
     if (!isNew(batchesOf(decoded, 'response', partition).nextOffset - 1)) return;
     for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
-      const isFresh = Math.abs(request.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
+      const isFresh = Math.abs(request.answeredAt.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
       if (!isFresh || !isNew(Number(record.offset)) || !meaning.value?.data) continue;
       logOffsets.set(request.server, 'latest', Number(record.offset));
       readRecord(meaning.value.data, request, model);
@@ -35,7 +35,7 @@ export const metadataLog: Handler = {
 };
 
 function readRecord(data: Decoded, request: RequestInfo, { topics, servers, brokers }: Model): void {
-  const { server, last: at } = request;
+  const { server, answeredAt: at } = request;
   const as = <Name extends keyof Bodies>(name: Name) => (data.plan.name === name ? viewOf<Name>(data) : null);
   const [registered, changed] = [as('RegisterBrokerRecord'), as('BrokerRegistrationChangeRecord')];
   if (registered) {

@@ -97,7 +97,7 @@ export function asksForAllTopics({ requestBody, decoded }: ReadExchange<'Metadat
 function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>, { topics }: Model): void {
   const { requestBody, responseBody, request } = exchange;
   if (requestBody === null || responseBody?.errorCode) return;
-  const { first: since, server } = request;
+  const { sentAt: since, server } = request;
   const ungrouped = { topicName: '', topicId: undefined, partitionStates: requestBody.ungroupedPartitionStates ?? [] };
   for (const topic of requestBody.topicStates ?? [ungrouped]) {
     topics.named(topic.topicId, topic.topicName, sightingOf(request));

@@ -41,13 +41,13 @@ export const replication: Handler = {
     for (const { logDir, errorCode } of responseBody?.results ?? [])
       if (errorCode === 0 || errorCode === KAFKA_STORAGE_ERROR) servers.logDirDescribed(request, logDir, errorCode !== 0);
   },
-  AlterPartition({ request: { last, server }, responseBody }, { topics }) {
+  AlterPartition({ request: { answeredAt, server }, responseBody }, { topics }) {
     for (const { topicName, topicId, partitions } of responseBody?.topics ?? []) {
       const topic = topicName ?? topicId ?? '';
       for (const { partitionIndex, errorCode, leaderId: leader, leaderEpoch, isr } of partitions) {
         const replicas = topics.partition(topic, partitionIndex, server)?.replicas ?? [];
         if (errorCode === 0)
-          topics.noteState(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: last, server }, 'controller');
+          topics.noteState(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
       }
     }
   },
@@ -131,6 +131,6 @@ function checkLeader({ server }: RequestInfo, responseOutline: Outline | null, {
   }
 }
 
-function announce(kind: AnnouncementKind, nodeId: number, { server, first }: RequestInfo, { servers }: Model): void {
-  servers.announcements.push({ kind, nodeId, server, at: first });
+function announce(kind: AnnouncementKind, nodeId: number, { server, sentAt }: RequestInfo, { servers }: Model): void {
+  servers.announcements.push({ kind, nodeId, server, at: sentAt });
 }

@@ -28,8 +28,8 @@ export const requests: Handler = {
     api.count(call);
     const load = counts.requests.ofClient(connectionState.client(model.clients, call.clientId));
     load.count(call);
-    connectionState.firstRequest ??= call.first;
-    if (connection.fromStart && connectionState.firstRequest === call.first) load.newConnections++;
+    connectionState.firstRequestAt ??= call.first;
+    if (connection.fromStart && connectionState.firstRequestAt === call.first) load.newConnections++;
     if (api.times !== null && response !== null) {
       const nanos = last === null ? Number.NaN : nanosBetween(last, response.first);
       const betweenTaps = connectionState.transitTime?.betweenTapsMillis ?? 0;

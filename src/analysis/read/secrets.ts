@@ -19,7 +19,7 @@ export const exposedLogins: Handler = {
     )
       return;
     connections.exposures.push({
-      first: request.first,
+      first: request.sentAt,
       apiName: 'SaslAuthenticate',
       path: 'authBytes',
       key: null,
@@ -44,7 +44,7 @@ export const exposedFields: Handler = {
     const { connection, response: frame } = decoded.exchange;
     if (request.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
     const messages = request.apiKey === ENVELOPE ? decoded.forwarded : decoded;
-    if (messages?.request) expose(messages.request, request.first, request, model);
+    if (messages?.request) expose(messages.request, request.sentAt, request, model);
     // Only fully decoded responses count: if decoding stopped early, a value may be treated as a secret though the broker didn't mark it as
     // sensitive.
     if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, request, model);

@@ -70,12 +70,12 @@ function sessionOf(
   if (known?.memberId !== memberId || (epoch !== known.nextEpoch && epoch !== FINAL_EPOCH)) endSession(connectionState);
   const session = openSessions.get(connectionState) ?? {
     memberId,
-    latest: request,
+    lastRequest: request,
     knownUntil: Number.POSITIVE_INFINITY,
     isClosed: false,
     nextEpoch: 0,
   };
-  session.latest = request;
+  session.lastRequest = request;
   session.nextEpoch = epoch + 1;
   openSessions.set(connectionState, session);
   return session;
@@ -85,7 +85,7 @@ function sessionOf(
 function endSession(connectionState: ConnectionState, isByMember = false, time?: number): void {
   const session = openSessions.get(connectionState);
   if (session === undefined) return;
-  session.knownUntil = time ?? secondsOf(session.latest.first);
+  session.knownUntil = time ?? secondsOf(session.lastRequest.sentAt);
   session.isClosed = isByMember;
   openSessions.delete(connectionState);
 }

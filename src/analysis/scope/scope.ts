@@ -103,8 +103,8 @@ export class Scope {
     return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.hasPacket(at);
   }
 
-  hasRequest({ first, endpoint, server }: RequestInfo): boolean {
-    return this.hasPacket(first) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlaps(first));
+  hasRequest({ sentAt, endpoint, server }: RequestInfo): boolean {
+    return this.hasPacket(sentAt) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlaps(sentAt));
   }
 
   hasOccurrence({ client, server, first = null, last = first }: Occurrence): boolean {
@@ -141,7 +141,7 @@ export class Scope {
   }
 
   #priorityOf({ request, topic, group, resource }: PrioritizedEntry): Priority {
-    const isOfChosen = request ? this.hasPacket(request.first) : this.exchanges === null;
+    const isOfChosen = request ? this.hasPacket(request.sentAt) : this.exchanges === null;
     const priority = isOfChosen ? 'chosen' : 'context';
     if (!this.filter?.topics) return request ? priority : 'context';
     const named: Resource[] = [];

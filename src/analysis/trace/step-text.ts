@@ -53,8 +53,10 @@ export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAg
 }
 
 /** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
-function departureText({ request, latest }: Member): string {
-  return classicGroupApis.has(request.apiKey) || classicGroupApis.has(latest.apiKey) ? 'without LeaveGroup' : 'without leaving its group';
+function departureText({ request, lastRequest }: Member): string {
+  return classicGroupApis.has(request.apiKey) || classicGroupApis.has(lastRequest.apiKey)
+    ? 'without LeaveGroup'
+    : 'without leaving its group';
 }
 
 function arrow(request: string, response: string): string {

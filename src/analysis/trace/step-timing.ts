@@ -21,19 +21,19 @@ const NOTABLE_MILLIS = 100;
 export class StepTiming {
   readonly intervals = new Median();
   readonly latencies = new Median();
-  readonly #firstRequest: PacketPosition;
-  #lastRequest: PacketPosition;
+  readonly #firstRequestAt: PacketPosition;
+  #lastRequestAt: PacketPosition;
   #waitedMillis = 0;
 
   constructor(first: PacketPosition, latencyMillis: number | null) {
-    this.#firstRequest = first;
-    this.#lastRequest = first;
+    this.#firstRequestAt = first;
+    this.#lastRequestAt = first;
     this.latencies.add(latencyMillis ?? Number.NaN);
   }
 
   add(first: PacketPosition, latencyMillis: number | null): void {
-    const interval = elapsed(this.#lastRequest, first);
-    if (interval > 0) this.#lastRequest = first;
+    const interval = elapsed(this.#lastRequestAt, first);
+    if (interval > 0) this.#lastRequestAt = first;
     this.#waitedMillis += latencyMillis ?? 0;
     // Exchanges arrive in order of completion, so a request on another connection may be older than the previous request.
     this.intervals.add(Math.max(0, interval));
@@ -42,7 +42,7 @@ export class StepTiming {
 
   /** `every 1 s, answered in 16 ms`; empty if neither figure is informative. */
   text(kind: Transfer['kind'] | undefined, isRecurring: boolean): string {
-    const span = elapsed(this.#firstRequest, this.#lastRequest);
+    const span = elapsed(this.#firstRequestAt, this.#lastRequestAt);
     const { count } = this.intervals;
     if (count < MIN_INTERVALS || !(span >= SHORTEST_RUN_MILLIS)) return '';
     const [mean, median, latency] = [span / count, this.intervals.millis, this.latencies.millis];

@@ -129,11 +129,16 @@ export class Tracer {
   /** A request of an API that Apache Kafka doesn't have. */
   unknown({ connection, responseState }: Call, request: RequestInfo): void {
     if (this.stoppedAt !== null) return;
-    const { apiKey, first, last } = request;
+    const { apiKey, sentAt, answeredAt } = request;
     const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, request);
-    if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.client.id)) return;
+    if (!this.#isInWindow(sentAt) || !this.choosesAllOf(connection, client.client.id)) return;
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${resultOfUnknown[responseState]}`;
-    const entry = connectionEventEntry(responseState, mergeRules.lookup, { ...connection, first, last }, { text, notes: [] });
+    const entry = connectionEventEntry(
+      responseState,
+      mergeRules.lookup,
+      { ...connection, first: sentAt, last: answeredAt },
+      { text, notes: [] },
+    );
     this.#add(client, { ...entry, apiKey });
   }
 
@@ -220,7 +225,7 @@ export class Tracer {
     return traced;
   }
 
-  #clientOn(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, first }: RequestInfo): TracedClient {
+  #clientOn(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, sentAt }: RequestInfo): TracedClient {
     const previous = traced.client;
     // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
     const client = sender.id === null && previous !== null ? previous.client : sender;
@@ -242,9 +247,9 @@ export class Tracer {
     if (isWanted && known === undefined) {
       this.#byClient.set(server, client, current);
       this.clients.push(current);
-      this.#countMemory(CLIENT_BYTES + 2 * (client.id?.length ?? 0), first);
+      this.#countMemory(CLIENT_BYTES + 2 * (client.id?.length ?? 0), sentAt);
     }
-    if (previous === null) this.#countMemory(STREAM_BYTES, first);
+    if (previous === null) this.#countMemory(STREAM_BYTES, sentAt);
     this.clientByStream[connection.stream] = isWanted ? current : null;
     traced.client = current;
     return current;

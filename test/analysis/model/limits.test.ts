@@ -26,8 +26,8 @@ const request = {
   principal: null,
   server,
   apiKey: 32,
-  first: at,
-  last: at,
+  sentAt: at,
+  answeredAt: at,
   responseState: 'answered' as const,
 };
 const details = {

@@ -191,8 +191,8 @@ test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it th
     principal: null,
     server: new Server(''),
     apiKey: 11,
-    first: at,
-    last: at,
+    sentAt: at,
+    answeredAt: at,
     responseState: 'answered' as const,
   };
   const subscribe = (id: string, letter: string) =>

@@ -23,8 +23,8 @@ const request: RequestInfo = {
   principal: null,
   server: new Server('s:1'),
   apiKey: 0,
-  first: at(1),
-  last: at(2),
+  sentAt: at(1),
+  answeredAt: at(2),
   responseState: 'answered',
 };
 /** Takes the room of 100 entries. */
@@ -95,7 +95,7 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
   const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
   const stopped = fetchers.began(-1, { ...round, request: { ...request, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
-    const now = { ...request, last: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
+    const now = { ...request, answeredAt: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
     fetchers.position(fetchers.began(stream, { ...round, request: now }), topic, 0);
     producers.sent(stream, {
       request: now,

@@ -38,8 +38,8 @@ const SOME_ACLS = plain('the capture shows only some of the ACLs');
 export function refusalOf(model: Model, failure: Failure): Refusal | null {
   const access = refusedAccess(model, failure);
   if (access === null || (access.typeName === 'TOPIC' && failure.isForUnnamedTopic)) return null;
-  const { server, first } = failure.request;
-  const acls = accessControlAt(model, server).aclsOn(access, { at: first });
+  const { server, sentAt } = failure.request;
+  const acls = accessControlAt(model, server).aclsOn(access, { at: sentAt });
   const ofOneUser = access.principal === null ? acls.filter((acl) => mismatchesOf(acl, access).join() === 'principal') : [];
   return { ...authorize(acls, access), failure, access, ofOneUser };
 }
@@ -72,7 +72,7 @@ export function explainRefusal(model: Model, refusal: Refusal): Explanation {
   return acl === undefined ? explainNoMatch(model, refusal) : explainFailedAllow(model, refusal, acl);
 }
 
-function explainFailedAllow(model: Model, { failure: { request, latest }, access }: Refusal, acl: Acl): Explanation {
+function explainFailedAllow(model: Model, { failure: { request, lastRequest }, access }: Refusal, acl: Acl): Explanation {
   const explained = (fact: Message, probableCause?: Message) => ({
     acl,
     sentences: [message`an ACL ${grantMessage(acl)}`, fact],
@@ -81,10 +81,10 @@ function explainFailedAllow(model: Model, { failure: { request, latest }, access
   const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
   const isJustCreated = periods.some(
     ({ isChange, entry, first }) =>
-      isChange && entry !== null && elapsed(first, request.first) >= 0 && elapsed(first, latest.first) < PROPAGATION_MILLIS,
+      isChange && entry !== null && elapsed(first, request.sentAt) >= 0 && elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS,
   );
   if (isJustCreated) return explained(message`it had just been created`, message`the broker had not applied the ACL yet`);
-  if (!periods.some(({ first }) => elapsed(first, request.first) >= 0))
+  if (!periods.some(({ first }) => elapsed(first, request.sentAt) >= 0))
     return explained(message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
   return showsAllAclsOn(model, request.server, access)
     ? explained(message`no listed ACL denies that`)
@@ -100,7 +100,7 @@ function explainNoMatch(model: Model, { outcome, failure: { request }, access, o
     const users = say.listed(ofOneUser.map(({ principal }) => say.principal(principal)));
     return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}`, caveat], probableCause: message`the client is another user` };
   }
-  const allows = acls.entriesAt({ at: request.first }).filter(({ permission }) => permission === 'ALLOW');
+  const allows = acls.entriesAt({ at: request.sentAt }).filter(({ permission }) => permission === 'ALLOW');
   const acl = nearestBy(allows, (each) => ({
     mismatches: mismatchesOf(each, access).length,
     names: [

@@ -56,7 +56,7 @@ export function withConfigValues(model: Model, finding: Finding): Finding {
 export function errorConfigSentences(model: Model, failures: NonEmpty<Failure>): Message[] {
   const [{ request, code }] = failures;
   const topics = failures.flatMap(({ topic }) => topic ?? []);
-  const place = { model, at: request.last, server: request.server };
+  const place = { model, at: request.answeredAt, server: request.server };
   const isTopicNamed = new Set(topics).size === 1;
   return configsOfError(request.apiKey, code).flatMap((key) => valueSentences(key, topics, place, isTopicNamed));
 }

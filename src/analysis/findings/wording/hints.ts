@@ -147,16 +147,16 @@ function unknownTopicHint(model: Model, topic: Topic, first: PacketPosition, las
   const since = topic.stateOf(0)?.since;
   const latest = creationsAndDeletions(model)
     .get(topic)
-    ?.findLast(({ request }) => isAfter(last, request.first));
-  const isListedAgain = since !== undefined && latest !== undefined && isAfter(since, latest.request.last);
+    ?.findLast(({ request }) => isAfter(last, request.sentAt));
+  const isListedAgain = since !== undefined && latest !== undefined && isAfter(since, latest.request.answeredAt);
   if (latest?.kind === 'topic-deleted' && !isListedAgain) return { sentence: message`the topic had been deleted`, ofRefusalRow };
   const creation = creations(model).get(topic)?.at(-1);
-  if (creation && isAfter(creation.request.first, last) && !(since && isAfter(first, since)))
+  if (creation && isAfter(creation.request.sentAt, last) && !(since && isAfter(first, since)))
     return {
       sentence: message`the topic did not exist yet, and was created later`,
       ofRefusalRow: message`the topic did not exist yet: it was created later`,
     };
-  if (latest?.kind === 'topic-created' && elapsed(latest.request.last, last) < PROPAGATION_MILLIS)
+  if (latest?.kind === 'topic-created' && elapsed(latest.request.answeredAt, last) < PROPAGATION_MILLIS)
     return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
   return {
     sentence: since

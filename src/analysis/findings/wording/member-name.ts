@@ -6,7 +6,7 @@ import * as say from '../say.ts';
 
 /** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
 export function memberName(model: Model, member: Member): Message {
-  const { client, endpoint } = member.latest;
+  const { client, endpoint } = member.lastRequest;
   return withSharedId(model).has(member)
     ? message`${client.id === null ? '' : 'client '}${say.clientId(client.id)} (${say.endpoint(endpoint)})`
     : say.client(client);

@@ -44,9 +44,9 @@ export function operationFinding(model: Model, operations: NonEmpty<Operation>):
       accessOutcomeSentence(model, operations),
     ],
     about: aboutOperations(operations),
-    ...spanOf(requests.map(({ first }) => first)),
+    ...spanOf(requests.map(({ sentAt }) => sentAt)),
     resource: resourceOfOperation(operations[0]),
-    subjects: operations.flatMap((each) => ('topic' in each ? [each, each.request.first, each.topic] : [])),
+    subjects: operations.flatMap((each) => ('topic' in each ? [each, each.request.sentAt, each.topic] : [])),
   });
 }
 
@@ -95,7 +95,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
   if (first === undefined) return null;
   const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
   const replacement = operations.length === 1 ? first.replacement() : undefined;
-  const times = operations.map(({ request }) => request.first);
+  const times = operations.map(({ request }) => request.sentAt);
   if (replaced === 0 && replacement === undefined) return noFurtherChange(model, times);
   if (outcomes.some(({ target }) => target !== first.target))
     return message`${replaced} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
@@ -103,7 +103,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
   const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : plain('not set');
   const state = typeof end === 'boolean' ? message`the ACL ${end ? 'existed' : 'did not exist'}` : message`the quota was ${quota}`;
   if (replacement === undefined) return message`at the end of the capture, ${state}`;
-  const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.request.first, replacement.first))}`;
+  const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.request.sentAt, replacement.first))}`;
   return message`the change lasted ${held}, and at the end of the capture ${state}`;
 }
 

@@ -75,7 +75,7 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
     ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(request.apiKey)}`]),
     ...entity.flatMap((part) => entityMismatch(part, client)),
   ];
-  const nearest = nearestBy(quotas.entriesAt({ at: request.last }), (quota) => ({
+  const nearest = nearestBy(quotas.entriesAt({ at: request.answeredAt }), (quota) => ({
     mismatches: reasonsOf(quota).length,
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));

@@ -42,7 +42,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const otherBrokers = latest.flatMap((failure) => {
     const broker = failure.comparableSuccess && brokerAt(model, failure.comparableSuccess.server);
     // The large batch that was accepted after a size error may be for any partition, so it needn't go to the broker that refused last.
-    const refusing = sizeErrors.has(failure.code) ? brokersOf(model, [failure]) : [brokerAt(model, failure.latest.server)];
+    const refusing = sizeErrors.has(failure.code) ? brokersOf(model, [failure]) : [brokerAt(model, failure.lastRequest.server)];
     return broker && !refusing.includes(broker) ? broker : [];
   });
   const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');

@@ -39,10 +39,10 @@ export function* freezes(model: Model): Generator<Freeze> {
     // Group the waits by the silence in which they spent their last seconds.
     const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
     for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
-      const waiting = all.filter(({ request }) => elapsed(request.first, silence?.to ?? model.capture.end) >= SILENCE_MILLIS);
-      const firstRequest = waiting[0]?.request.first;
-      if (!silence || !firstRequest) continue;
-      const first = spanOf([firstRequest, silence.from ?? firstRequest]).last;
+      const waiting = all.filter(({ request }) => elapsed(request.sentAt, silence?.to ?? model.capture.end) >= SILENCE_MILLIS);
+      const firstRequestAt = waiting[0]?.request.sentAt;
+      if (!silence || !firstRequestAt) continue;
+      const first = spanOf([firstRequestAt, silence.from ?? firstRequestAt]).last;
       // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
       const isSure = waiting.some(({ outcome, request }) => outcome !== 'overdue' || request.apiKey !== FETCH);
       const hasDecodedTraffic = model.servers.of(server).apis.size > 0;

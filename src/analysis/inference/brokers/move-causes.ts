@@ -23,7 +23,7 @@ export function causesOfMoves(model: Model): Map<LeaderMove, Outage | PacketPosi
   for (const move of leaderMoves(model)) {
     const { partition, from, to } = move;
     const outage = outageBehind(model, from.leader, to);
-    const requested = planned.get(partition.topic)?.findLast(({ request }) => isAfter(to.since, request.first))?.request.first;
+    const requested = planned.get(partition.topic)?.findLast(({ request }) => isAfter(to.since, request.sentAt))?.request.sentAt;
     // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
     const wasAskedFirst = outage && requested && isAfter(outage.first, to.since) && elapsed(requested, to.since) < PROPAGATION_MILLIS;
     const cause = wasAskedFirst ? requested : (outage ?? requested);

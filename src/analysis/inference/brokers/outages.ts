@@ -190,7 +190,7 @@ function join(outage: Outage, sign: Sign): void {
 }
 
 const followerSilences = derived(
-  ({ servers }) => new Intervals(servers.followerSilences(), ({ lastFetch: { last } }) => interval(last, last)),
+  ({ servers }) => new Intervals(servers.followerSilences(), ({ lastFetch: { answeredAt } }) => interval(answeredAt, answeredAt)),
 );
 
 /** The followers that stopped fetching when an outage began. */
@@ -279,7 +279,7 @@ function silentFollowers(model: Model, known: readonly Outage[]): Outage[] {
 function* suspectedFollowers(model: Model, known: Intervals<Outage>): Generator<Outage> {
   const byEndpoint = indexed(waits(model), ({ request }) => request.endpoint);
   for (const { nodeId, lastFetch, to } of model.servers.followerSilences()) {
-    const { server: seenAt, last: first } = lastFetch;
+    const { server: seenAt, answeredAt: first } = lastFetch;
     const hadBegun = (each: Outage) => !(leastElapsed(first, each.first) > EARLY_MILLIS);
     if (known.findLast(interval(first, to), (each) => isOfNode(model, each, { nodeId, seenAt }) && hadBegun(each))) continue;
     if (!(elapsed(first, to ?? model.capture.end) >= SILENCE_MILLIS) || !wouldShow(model, { server: seenAt }, first, to)) continue;
@@ -291,7 +291,7 @@ function* suspectedFollowers(model: Model, known: Intervals<Outage>): Generator<
     // If the follower's last Fetch is itself waiting for a response, the leader is the silent one.
     const isWaiting = byEndpoint
       .get(lastFetch.endpoint)
-      ?.some(({ request, millis }) => request.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
+      ?.some(({ request, millis }) => request.sentAt.number === lastFetch.sentAt.number && millis >= SILENCE_MILLIS);
     if (!isWaiting) yield { kind: hasClosed ? 'stopped' : 'unresponsive', nodeId, servers: [], seenAt, first, back: to, stops: [] };
   }
 }
@@ -308,7 +308,7 @@ function delayTest(model: Model, known: Intervals<Outage>): (silence: Outage) =>
     const inIsrMillis = Math.min(elapsed(first, back ?? model.capture.end), ISR_MILLIS, exit === null ? ISR_MILLIS : elapsed(first, exit));
     const wait = lastWhere(
       heldByCluster.get(clusterIdOf(model, seenAt)) ?? [],
-      ({ request }) => elapsed(first, request.first) < inIsrMillis,
+      ({ request }) => elapsed(first, request.sentAt) < inIsrMillis,
     );
     return wait !== undefined && isDelayedBy(model, silence, wait);
   };
@@ -352,7 +352,7 @@ export function outageAt(
 
 /** The outage that explains a wait. An outage of the server itself is preferred to that of a follower. */
 function outageDelaying(model: Model, all: Intervals<Outage>, wait: Wait): Outage | undefined {
-  const span = interval(wait.request.first, wait.until);
+  const span = interval(wait.request.sentAt, wait.until);
   const fits = (outage: Outage) => isDelayedBy(model, outage, wait);
   return all.findLast(span, (outage) => outage.servers.includes(wait.request.server) && fits(outage)) ?? all.findLast(span, fits);
 }
@@ -368,15 +368,15 @@ function isCertain(model: Model, { outcome, request, until }: Wait): boolean {
 }
 
 function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: Wait): boolean {
-  const { server, first } = request;
+  const { server, sentAt } = request;
   // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
-  const processingStart = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
-  if (![first, processingStart].some((at) => isDuring(model, outage, server, at))) return false;
+  const processingStart = until === null ? sentAt : instantAt(secondsOf(until) - millis / 1000);
+  if (![sentAt, processingStart].some((at) => isDuring(model, outage, server, at))) return false;
   if (outage.servers.includes(server)) return true;
   // A controlled shutdown first removes the broker from every ISR, so it delays no leader.
-  if (!needsIsr || outage.kind === 'shutdown' || !(elapsed(outage.first, first) < ISR_MILLIS)) return false;
+  if (!needsIsr || outage.kind === 'shutdown' || !(elapsed(outage.first, sentAt) < ISR_MILLIS)) return false;
   const exit = isrExitOf(model, outage);
-  const hadLeftIsr = elapsed(exit, outage.first) > 0 || elapsed(exit, first) > 0;
+  const hadLeftIsr = elapsed(exit, outage.first) > 0 || elapsed(exit, sentAt) > 0;
   return !hadLeftIsr && hasFollowers(model, request) !== false;
 }
 

@@ -52,7 +52,7 @@ export const slowFollowers = derived((model): SlowFollower[] => {
     const leader = brokerAt(model, server);
     // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
     const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
-    const isThroughout = link.current?.first === first && elapsed(link.request.last, first) < EARLY_MILLIS;
+    const isThroughout = link.current?.first === first && elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
     return own.delayMillis >= TIMES_SLOWER * usualMillis
       ? { ...own, leader, link, first, last, count: slowCount, isThroughout, others }
       : [];
@@ -98,7 +98,7 @@ const slowByTime = derived((model) => new Intervals(slowFollowers(model), ({ fir
  */
 export function waitsByFollower(model: Model, waits: readonly Wait[]) {
   const periodOf = ({ needsIsr, request, until }: Wait) =>
-    needsIsr ? slowByTime(model).findLast(interval(request.first, until), (period) => isLeader(period, request.server)) : undefined;
+    needsIsr ? slowByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server)) : undefined;
   const explained = new Map<Wait, Broker>();
   for (const [period, during] of indexed(waits, periodOf)) {
     const median = during.map(({ millis }) => millis).sort((one, other) => one - other)[during.length >> 1] ?? 0;

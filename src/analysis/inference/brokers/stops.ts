@@ -114,7 +114,7 @@ const history = derived((model) => ({
 function stopOf(model: Model, server: Server, closure: Closure): Stop {
   const { at, closed, failed } = closure;
   const { unanswered, redirects } = history(model);
-  const cutOff = closed.flatMap((connection) => unanswered.get(connection) ?? []).filter(({ first }) => isAfter(at, first));
+  const cutOff = closed.flatMap((connection) => unanswered.get(connection) ?? []).filter(({ sentAt }) => isAfter(at, sentAt));
   const transfers = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
   const lastProduce = silenceAt(model, server, at)?.lastProduce ?? null;
   const redirect = lastWhere(redirects.get(server) ?? [], (each) => !isAfter(each.at, at))?.at ?? null;

@@ -41,8 +41,8 @@ export const requestsOverdue = derived((model) =>
 
 const overdueByEndpoint = derived((model) => indexed(requestsOverdue(model), ({ endpoint }) => endpoint));
 
-export function isOverdue(model: Model, { endpoint, first }: RequestInfo): boolean {
-  return (overdueByEndpoint(model).get(endpoint) ?? []).some((each) => isSamePacket(each.first, first));
+export function isOverdue(model: Model, { endpoint, sentAt }: RequestInfo): boolean {
+  return (overdueByEndpoint(model).get(endpoint) ?? []).some((each) => isSamePacket(each.sentAt, sentAt));
 }
 
 function allWaits(model: Model): Wait[] {
@@ -55,10 +55,10 @@ function allWaits(model: Model): Wait[] {
     // A broker processes one request per connection at a time (`SocketServer`), so the time behind an earlier request doesn't count.
     const queuedMillis = Math.max(
       0,
-      elapsed(request.first, answeredAt) || 0,
-      behind ? behind.allowedWait.allowedMillis - elapsed(behind.request.first, request.first) : 0,
+      elapsed(request.sentAt, answeredAt) || 0,
+      behind ? behind.allowedWait.allowedMillis - elapsed(behind.request.sentAt, request.sentAt) : 0,
     );
-    const millis = elapsed(request.first, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(model, request);
+    const millis = elapsed(request.sentAt, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(model, request);
     const { needsIsr } = behind?.allowedWait ?? allowedWait;
     const broker = brokerAt(model, request.server);
     return millis > 0 ? [{ request, broker, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
@@ -67,7 +67,7 @@ function allWaits(model: Model): Wait[] {
     .all()
     .filter(({ request, millis }) => millis > 2 * mutedMillis(model, request))
     .map((each): Wait => ({ ...each, broker: brokerAt(model, each.request.server), outcome: 'late' }));
-  return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.request.first, other.request.first));
+  return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
 }
 
 const throttles = derived((model) =>
@@ -78,8 +78,8 @@ const throttles = derived((model) =>
 );
 
 /** How long the broker may have muted the connection: it doesn't read from a client while throttling it (KIP-219). */
-function mutedMillis(model: Model, { client, first }: RequestInfo): number {
+function mutedMillis(model: Model, { client, sentAt }: RequestInfo): number {
   const isAround = (each: Failure) =>
-    elapsed(first, each.first) < each.longestThrottleMillis && elapsed(each.last, first) < each.longestThrottleMillis;
+    elapsed(sentAt, each.first) < each.longestThrottleMillis && elapsed(each.last, sentAt) < each.longestThrottleMillis;
   return maxOf(throttles(model).get(client)?.filter(isAround) ?? [], (each) => each.longestThrottleMillis);
 }

@@ -67,7 +67,7 @@ function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, model
   const delays =
     resetsByTopic(model)
       .get(topicOfConfig(model, { resource, server }))
-      ?.map(({ reset }) => elapsed(at, reset?.request.last ?? null)) ?? [];
+      ?.map(({ reset }) => elapsed(at, reset?.request.answeredAt ?? null)) ?? [];
   return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
 }
 
@@ -81,9 +81,9 @@ const SETUP_MILLIS = 60_000;
 function isTopicSetup({ resource, op, by, at, server }: ConfigChange, model: Model): boolean {
   if (op === 'RESET') return false;
   const writes = model.configs.get(resource.type, resource.name, server)?.writes ?? [];
-  const end = countUntil(writes, at, ({ first }) => first);
+  const end = countUntil(writes, at, ({ sentAt }) => sentAt);
   const creation = writes.slice(Math.max(0, end - LOOK_BACK), end).findLast((write) => isCreation(write) && isAccepted(write));
-  if (creation === undefined || creation.client !== by?.client || !(elapsed(creation.last, at) < SETUP_MILLIS)) return false;
+  if (creation === undefined || creation.client !== by?.client || !(elapsed(creation.answeredAt, at) < SETUP_MILLIS)) return false;
   const { flows } = topicOfConfig(model, { resource, server });
   return !flows.some(({ records, first }) => records > 0 && isAfter(at, first));
 }

@@ -6,10 +6,11 @@ import { derived, type Model } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';
 
 /** Whether the capture shows which overrides a resource had before a write. */
-export function hasKnownOverrides({ resource, first, server }: ConfigWrite, { configs }: Model): boolean {
+export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { configs }: Model): boolean {
   const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name, server) ?? {};
-  const earliest = [descriptions.find(({ isComplete }) => isComplete), writes.find((write) => replacesAll(write) && isAccepted(write))];
-  return earliest.some((fact) => fact !== undefined && isAfter(first, fact.first));
+  const described = descriptions.find(({ isComplete }) => isComplete)?.first;
+  const replaced = writes.find((write) => replacesAll(write) && isAccepted(write))?.sentAt;
+  return [described, replaced].some((at) => at !== undefined && isAfter(sentAt, at));
 }
 
 /** The accepted alterations that are known to have changed nothing. */

@@ -19,7 +19,7 @@ export interface Departure {
 /** The members that closed their connection without leaving, if the capture would have shown them leave. */
 export const departuresWithoutLeaving = derived((model) =>
   Array.from(model.groups.members()).flatMap((member): Departure | [] => {
-    const connection = isExpectedToLeave(member) ? connectionOf(model, member.latest) : undefined;
+    const connection = isExpectedToLeave(member) ? connectionOf(model, member.lastRequest) : undefined;
     if (connection?.outcome !== 'closed-by-client' || connection.ended === null) return [];
     return wouldShowLeaving(model, member, connection.ended) ? { member, connection, at: connection.ended } : [];
   }),
@@ -30,13 +30,13 @@ function isExpectedToLeave({ end, generation, instanceId, hasLostCoordinator }: 
   return end === null && generation > 0 && instanceId === null && !hasLostCoordinator;
 }
 
-function wouldShowLeaving(model: Model, { latest }: Member, closedAt: PacketPosition): boolean {
-  const lifeCycle = model.profiles.of(latest.client)?.lifeCycle;
+function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: PacketPosition): boolean {
+  const lifeCycle = model.profiles.of(lastRequest.client)?.lifeCycle;
   if (lifeCycle === undefined) return false;
   const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
-  if (mayHaveLeftAfter !== null && !isAfter(latest.first, mayHaveLeftAfter)) return false;
-  if (lastDisconnect !== null && isAfter(lastDisconnect, latest.first)) return true;
+  if (mayHaveLeftAfter !== null && !isAfter(lastRequest.sentAt, mayHaveLeftAfter)) return false;
+  if (lastDisconnect !== null && isAfter(lastDisconnect, lastRequest.sentAt)) return true;
   // The client still has other connections. If it gave up waiting for a response, it may have moved to a coordinator that isn't captured.
-  const isAnswered = latest.responseState === 'answered';
+  const isAnswered = lastRequest.responseState === 'answered';
   return isAnswered && !lacksPackets(model) && elapsed(closedAt, model.capture.end) >= SHUTDOWN_MILLIS;
 }

@@ -66,7 +66,7 @@ function hasRecordsWaiting({ capture }: Model, lag: CommittedOffset): boolean {
 function* blocksOfConsumer(model: Model, own: NonEmpty<CommittedOffset>): Generator<CommitBlock> {
   const moved = own.filter(({ committed }) => (committed.value ?? 0) > (committed.first?.value ?? 0));
   if (moved.length === 0) return;
-  const lastCommitAt = maxOf(own, ({ committer }) => secondsAt(committer?.last));
+  const lastCommitAt = maxOf(own, ({ committer }) => secondsAt(committer?.answeredAt));
   const fetched = own.flatMap((lag) => (hasRecordsWaiting(model, lag) && fetchedBeyond(model, lag)) || []);
   if (fetched.length > MAX_BLOCKED_PARTITIONS) return;
   for (const { committedOffset, offset, position } of fetched) {
@@ -87,7 +87,7 @@ function* blocksOfConsumer(model: Model, own: NonEmpty<CommittedOffset>): Genera
       survivedRestart:
         position.deliveredFrom <= offset && predecessorEnd(model, committedOffset, owner) - waitingSince >= AUTO_COMMIT_MILLIS / 1000,
       isFetching: secondsAt(position.behind?.seen) > middleOf(span),
-      isOverdue: showsUsualInterval(committedOffset) || secondsAt(committedOffset.committer?.last) > middleOf(span),
+      isOverdue: showsUsualInterval(committedOffset) || secondsAt(committedOffset.committer?.answeredAt) > middleOf(span),
     };
   }
 }
@@ -104,14 +104,15 @@ function fetchedBeyond(
 }
 
 const lastRequests = derived((model) => {
-  const times = ({ members }: Membership) => members.map(({ latest }) => secondsOf(latest.last)).sort((one, other) => one - other);
+  const times = ({ members }: Membership) =>
+    members.map(({ lastRequest }) => secondsOf(lastRequest.answeredAt)).sort((one, other) => one - other);
   return new Map(Array.from(memberships(model), ([group, membership]) => [group, times(membership)]));
 });
 
 /** When the last member that was gone before `owner` joined sent its last request; 0 if there is none. */
 function predecessorEnd(model: Model, { group }: CommittedOffset, owner: Member | null): number {
   if (!owner?.isNew) return 0;
-  return lastWhere(lastRequests(model).get(group) ?? [], (time) => time < secondsOf(owner.request.first)) ?? 0;
+  return lastWhere(lastRequests(model).get(group) ?? [], (time) => time < secondsOf(owner.request.sentAt)) ?? 0;
 }
 
 /** When the consumer had committed all records that a partition had at `time`; infinite if it never had. */

@@ -27,8 +27,8 @@ export function confirmedUntil(model: Model, lag: CommittedOffset, owner: Member
   const { seen } = lag.committed;
   if (owner === null || seen === null || !hasOwnedSince(model, lag, owner, seen)) return secondsAt(seen);
   // With transactions, the producer commits the offsets, on a connection of its own.
-  const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
-  const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
+  const places = [owner.lastRequest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
+  const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.lastRequest.answeredAt))];
   const times = Array.from({ length: SEARCH_STEPS }, (_, step) => to - ((to - from) * (SEARCH_STEPS - 1 - step)) / SEARCH_STEPS);
   return lastWhere(times, (time) => places.every((place) => wouldShow(model, place, seen, instantAt(time)))) ?? from;
 }
@@ -41,16 +41,16 @@ function hasOwnedSince(model: Model, { member, partition }: CommittedOffset, own
   if (secondsOf(owner.steadySince) <= secondsOf(since)) return true;
   if (member !== owner || secondsOf(owner.connectedSince) > secondsOf(since)) return false;
   const keeps = (each: Participant) => interned(assignments(model), each, () => new Set(assignedPartitions(model, each))).has(partition);
-  return (participantsByMember(model).get(owner) ?? []).every((each) => !isAfter(each.request.last, since) || keeps(each));
+  return (participantsByMember(model).get(owner) ?? []).every((each) => !isAfter(each.request.answeredAt, since) || keeps(each));
 }
 
 /** Whether the capture would show further requests of the consumer. They also vanish from a capture when its coordinator moves or stops. */
 export function wouldShowRequests(model: Model, lag: CommittedOffset, owner: Member | null): boolean {
-  const latest = owner?.latest ?? lag.committer;
+  const latest = owner?.lastRequest ?? lag.committer;
   if (latest === null) return false;
   const connection = connectionOf(model, latest);
-  if (connection?.endedBy === 'server' && elapsed(latest.last, connection.ended) < IDLE_MILLIS) return false;
-  return !owner?.hasLostCoordinator && wouldShow(model, latest, lag.committed.seen ?? latest.last, null);
+  if (connection?.endedBy === 'server' && elapsed(latest.answeredAt, connection.ended) < IDLE_MILLIS) return false;
+  return !owner?.hasLostCoordinator && wouldShow(model, latest, lag.committed.seen ?? latest.answeredAt, null);
 }
 
 /** Whether the capture has all members of the group that owns these offsets, and would show a new member. */

@@ -130,8 +130,8 @@ function stateOfGroup(model: Model, committedOffsets: NonEmpty<CommittedOffset>)
   const topics = new Set(committedOffsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
   const isEmpty = members.every((member) => isGone(model, member));
   const hasUnknownAssignment = members.some(
-    ({ isNew, assignment, request, latest }) =>
-      !isNew && assignment === null && secondsOf(latest.last) - secondsOf(request.first) >= MIN_STALL_SECONDS,
+    ({ isNew, assignment, request, lastRequest }) =>
+      !isNew && assignment === null && secondsOf(lastRequest.answeredAt) - secondsOf(request.sentAt) >= MIN_STALL_SECONDS,
   );
   return {
     isEmpty,
@@ -155,7 +155,7 @@ function currentStall(model: Model, committedOffset: CommittedOffset, consumer: 
   const offset = firstUncommittedOffset(committedOffset);
   const confirmed = confirmedUntil(model, committedOffset, owner);
   const idleSince = Math.max(movedAt(committedOffset), consumer.advancedAt);
-  const lastRequestAt = secondsAt((owner?.latest ?? committedOffset.committer)?.last);
+  const lastRequestAt = secondsAt((owner?.lastRequest ?? committedOffset.committer)?.answeredAt);
   const logSeen = secondsAt(committedOffset.log?.highWatermark.seen);
   const hasLeft = owner?.end?.how === 'left';
   const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(model, committedOffset, owner);
@@ -200,9 +200,9 @@ function isFetching(model: Model, committedOffset: CommittedOffset, span: Span):
 function pastStall(model: Model, committedOffset: CommittedOffset): PartitionStall | null {
   if (committedOffset.pause === null) return null;
   const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
-  const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.last));
+  const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.answeredAt));
   if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(committedOffset, whole)) return null;
-  const isCovered = isOneMember && wouldShow(model, endedBy, confirmed, endedBy.last);
+  const isCovered = isOneMember && wouldShow(model, endedBy, confirmed, endedBy.answeredAt);
   const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
   return span && { ...span, committedOffset, offset, state: 'resumed' };
 }

@@ -42,9 +42,9 @@ const groupsByConsumer = derived((model) => {
     const known = topicsOfMember(model, member);
     if (known === undefined) continue;
     const assigned = unique(assignedPartitions(model, known), ({ topic }) => topic);
-    add(member.latest.client, groupOfMember(model, member), subscribedTopics(model, known) ?? assigned);
+    add(member.lastRequest.client, groupOfMember(model, member), subscribedTopics(model, known) ?? assigned);
   }
-  for (const { member, group, topic } of committedOffsetsOf(model)) if (member !== null) add(member.latest.client, group, [topic]);
+  for (const { member, group, topic } of committedOffsetsOf(model)) if (member !== null) add(member.lastRequest.client, group, [topic]);
   for (const { request, group, topics, isReset } of commitsWithoutJoining(model)) if (!isReset) add(request.client, group, topics);
   return groups;
 });

@@ -30,7 +30,7 @@ export function ownerOf(model: Model, lag: CommittedOffset): Member | null {
   const assignees = interned(assigneesByGroup(model), group, () => assigneesOf(model, group));
   const assignee = assignees.get(partition);
   if (assignee !== undefined && assignee.generation >= (member?.generation ?? 0)) return assignee;
-  return member !== null && secondsOf(member.steadySince) <= secondsAt(committer?.last) ? member : null;
+  return member !== null && secondsOf(member.steadySince) <= secondsAt(committer?.answeredAt) ? member : null;
 }
 
 function assigneesOf(model: Model, group: Group): Map<Partition, Member> {

@@ -37,7 +37,7 @@ const FRESH_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 export function commitsSeenUntil(model: Model, lag: CommittedOffset, end: number): number | null {
   const latest = lag.atEnd ?? lag;
   const last = lastActiveMembers(model).get(latest.group);
-  const coordinatedUntil = last !== undefined && isCutOff(last) ? secondsOf(last.latest.last) : end;
+  const coordinatedUntil = last !== undefined && isCutOff(last) ? secondsOf(last.lastRequest.answeredAt) : end;
   const seen = secondsAt(latest.committed.seen);
   // An offset that was seen afterwards shows that the capture has the coordinator again.
   const until = Math.max(seen, Math.min(seen > coordinatedUntil ? end : coordinatedUntil, commitsVisibleUntil(model, latest, end)));
@@ -60,28 +60,28 @@ function commitsVisibleUntil(model: Model, lag: CommittedOffset, end: number): n
   // Until the offset is seen again, the capture lacks what the member committed elsewhere.
   if (absence && elapsed(absence.first, absence.last) > AUTO_COMMIT_MILLIS && secondsOf(absence.last) > secondsAt(lag.committed.seen))
     return secondsOf(absence.first);
-  if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
+  if (member?.hasLostCoordinator) return secondsOf(member.lastRequest.answeredAt);
   if (isCapturedAtCoordinator(model, lag)) return end;
   if (member !== null) return memberVisibleUntil(member, end);
   if (lag.member !== null || lag.committer === null) return 0;
   return maxOf(fetchesByConsumer(model).get(`${lag.committer.client.serial} ${lag.topic.serial}`) ?? [], ({ request }) =>
-    secondsOf(request.last),
+    secondsOf(request.answeredAt),
   );
 }
 
 const lastActiveMembers = derived((model) => {
   const members = new Map<Group, Member>();
   for (const member of model.groups.members()) {
-    const group = groupAt(model, member.groupId, member.latest.server);
-    if (!isAfter((members.get(group) ?? member).latest.last, member.latest.last)) members.set(group, member);
+    const group = groupAt(model, member.groupId, member.lastRequest.server);
+    if (!isAfter((members.get(group) ?? member).lastRequest.answeredAt, member.lastRequest.answeredAt)) members.set(group, member);
   }
   return members;
 });
 
 /** Whether the coordinator redirected a member, wasn't seen to respond to its last request, or closed its connection during its session. */
-function isCutOff({ latest, end, hasLostCoordinator, disconnectedAt, sessionTimeoutMillis }: Member): boolean {
-  const lacksResponse = latest.responseState !== 'answered' && !rebalanceApis.has(latest.apiKey);
-  const idleMillis = elapsed(latest.first, disconnectedAt);
+function isCutOff({ lastRequest, end, hasLostCoordinator, disconnectedAt, sessionTimeoutMillis }: Member): boolean {
+  const lacksResponse = lastRequest.responseState !== 'answered' && !rebalanceApis.has(lastRequest.apiKey);
+  const idleMillis = elapsed(lastRequest.sentAt, disconnectedAt);
   return hasLostCoordinator || (end === null && (lacksResponse || (idleMillis >= 0 && idleMillis < sessionTimeoutMillis)));
 }
 
@@ -91,11 +91,11 @@ function possibleOwner(model: Model, { member }: CommittedOffset): Member | null
 }
 
 function memberVisibleUntil(member: Member, end: number): number {
-  const goneAt = member.fencedAt ?? member.end?.request.last;
+  const goneAt = member.fencedAt ?? member.end?.request.answeredAt;
   if (goneAt !== undefined) return secondsOf(goneAt);
   // A silent member keeps its partitions for its session timeout, but another process may replace a static member at once (KIP-345).
   const silenceMillis = member.sessionTimeoutMillis / (member.instanceId === null ? 1 : HEARTBEATS_PER_SESSION);
-  const lastRequestAt = secondsOf(member.latest.last);
+  const lastRequestAt = secondsOf(member.lastRequest.answeredAt);
   return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
 }
 

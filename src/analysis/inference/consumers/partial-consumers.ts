@@ -47,7 +47,7 @@ export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Clie
 
 /** The other partitions whose Fetch requests the capture would show. One at a broker has only those for the partitions that it leads. */
 function omittedPartitions(model: Model, { topic, request, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
-  const [from, to] = [secondsOf(first), secondsOf(request.last)];
+  const [from, to] = [secondsOf(first), secondsOf(request.answeredAt)];
   if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
   const fetchers = indexed(fetchersByClient(model).get(request.client) ?? [], ({ latest }) => brokerAt(model, latest.request.server));
 
@@ -62,7 +62,7 @@ function omittedPartitions(model: Model, { topic, request, first }: Flow, fetche
       (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0);
     return toLeader.every(
       ({ latest, reusesSessions }) =>
-        wouldShow(model, latest.request, first, request.last) &&
+        wouldShow(model, latest.request, first, request.answeredAt) &&
         (!reusesSessions || hasGrown || (connectionOf(model, latest.request)?.attempts ?? 0) > 0),
     );
   };

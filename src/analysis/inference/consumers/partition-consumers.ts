@@ -51,7 +51,7 @@ const groupClients = derived((model) => {
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
   // A static member may have moved to another host.
   for (const { group, members } of memberships(model).values())
-    for (const { request, latest } of members) for (const { client } of [request, latest]) add(group, client);
+    for (const { request, lastRequest } of members) for (const { client } of [request, lastRequest]) add(group, client);
   for (const { group, committer } of committedOffsetsOf(model)) if (committer !== null) add(group, committer.client);
   return { byGroup: indexed(pairs.values(), ({ group }) => group), byClient: indexed(pairs.values(), ({ client }) => client) };
 });

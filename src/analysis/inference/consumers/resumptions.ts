@@ -24,8 +24,8 @@ export function offsetsBeforeResumption(model: Model, offsets: readonly Committe
         ({ request, firstOffset, reset }) =>
           firstOffset === commit.value &&
           reset === null &&
-          commit.time <= secondsOf(request.first) &&
-          isAfter(request.first, first.request.first),
+          commit.time <= secondsOf(request.sentAt) &&
+          isAfter(request.sentAt, first.request.sentAt),
       )
     );
   };

@@ -33,14 +33,14 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
   if (known === null || known.topics.has(first.topic) || elapsed(end, known.since) > 0) return false;
   const since = secondsOf(known.since);
   const hasMoved = ({ committed }: CommittedOffset) => committed.first?.value !== committed.value && (committed.last?.time ?? 0) > since;
-  return !offsets.some((offset) => hasMoved(offset) || elapsed(known.since, offset.committer?.first ?? null) > 0);
+  return !offsets.some((offset) => hasMoved(offset) || elapsed(known.since, offset.committer?.sentAt ?? null) > 0);
 }
 
 /** Whether the capture shows all present members of a group. One taken on a client's host may have only those on that host. */
 export function showsAllMembers(model: Model, group: Group): boolean {
   if (currentDescription(model, group) !== undefined) return true;
   const listed = membersListedToLeader(model, group);
-  const coordinator = memberships(model).get(group)?.latest.server;
+  const coordinator = memberships(model).get(group)?.lastRequest.server;
   return listed.length > 0 ? listed.every(({ member }) => member) : coordinator !== undefined && isCapturedAtServer(model, coordinator);
 }
 
@@ -55,7 +55,7 @@ function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
     ...(subscribedTopics(model, member) ?? []),
     ...assignedPartitions(model, member).map(({ topic }) => topic),
   ];
-  return { topics: new Set(members.flatMap(topicsOf)), since: first.request.last };
+  return { topics: new Set(members.flatMap(topicsOf)), since: first.request.answeredAt };
 }
 
 /** A group that is not stable is about to change, so none of its members are returned. */

@@ -7,7 +7,7 @@ import { derived, type Model } from '../../model/model.ts';
 
 const choices = derived((model) => {
   const all = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
-  all.sort((one, other) => compareTimes(one.request.last, other.request.last));
+  all.sort((one, other) => compareTimes(one.request.answeredAt, other.request.answeredAt));
   return indexed(all, ({ groupId, request }) => groupAt(model, groupId, request.server));
 });
 
@@ -16,14 +16,14 @@ export function latestAssignor(model: Model, group: Group, until: Instant | null
   return (
     choices(model)
       .get(group)
-      ?.findLast(({ request }) => !(elapsed(until, request.last) > 0))?.assignor ?? null
+      ?.findLast(({ request }) => !(elapsed(until, request.answeredAt) > 0))?.assignor ?? null
   );
 }
 
 /** The assignor that the coordinator last chose for a group before `at` or, if there is none, the first that it chose afterwards. */
 export function assignorOf(model: Model, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
   const all = choices(model).get(group) ?? [];
-  const earlier = all.findLast(({ request }) => !isAfter(request.last, at));
+  const earlier = all.findLast(({ request }) => !isAfter(request.answeredAt, at));
   const name = (earlier ?? all[0])?.assignor;
   return name === undefined ? null : { name, isLater: earlier === undefined };
 }

@@ -36,9 +36,9 @@ export const expiriesOf = derived((model): ReadonlyMap<Rebalance, readonly Expir
   return new Map(Array.from(byRebalance, ([rebalance, all]) => [rebalance, certainAmong(model, rebalance, all)]));
 });
 
-function isSilentIn({ end, generation, latest }: Member, rebalance: Rebalance | undefined): boolean {
+function isSilentIn({ end, generation, lastRequest }: Member, rebalance: Rebalance | undefined): boolean {
   if (rebalance === undefined || end !== null) return false;
-  return generation > 0 && generation < (rebalance.generation ?? 0) && isAfter(rebalance.first, latest.last);
+  return generation > 0 && generation < (rebalance.generation ?? 0) && isAfter(rebalance.first, lastRequest.answeredAt);
 }
 
 /**
@@ -72,7 +72,7 @@ function expiriesIn(model: Model, silent: readonly Member[], rebalances: readonl
 
 function firstAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
   const firstAfter = (millis: number) =>
-    lastWhere(latestFirst, ({ first }) => elapsed(member.latest.last, first) >= millis - TOLERANCE_MILLIS);
+    lastWhere(latestFirst, ({ first }) => elapsed(member.lastRequest.answeredAt, first) >= millis - TOLERANCE_MILLIS);
   const stated = sessionTimeoutOf(model, member);
   // If the timeout is unknown, an earlier rebalance counts too, unless a member that joined or left explains it.
   const earliest = stated === null && member.protocol !== 'classic' ? firstAfter(shortestSessionMillis(member)) : undefined;
@@ -87,8 +87,8 @@ function certainAmong(model: Model, { participants, server, first }: Rebalance, 
   // Without a member that was there before, the group may have been empty for any time.
   if (!participants.some(({ isNew }) => isNew === false)) return [];
   const listed = new Set(participants.map(({ memberId }) => memberId));
-  return expiries.filter(({ member: { id, latest, hasLostCoordinator } }) => {
-    const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, latest.server) === brokerAt(model, server);
-    return hasSameCoordinator && !listed.has(id) && wouldShow(model, latest, latest.last, first);
+  return expiries.filter(({ member: { id, lastRequest, hasLostCoordinator } }) => {
+    const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, lastRequest.server) === brokerAt(model, server);
+    return hasSameCoordinator && !listed.has(id) && wouldShow(model, lastRequest, lastRequest.answeredAt, first);
   });
 }

@@ -63,11 +63,11 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
   const { request, reason } = end;
   if (reason === null ? !keptRunning(model, member, request) : !/poll/i.test(reason)) return null;
 
-  const waits = waitsUntil(member, request.first);
+  const waits = waitsUntil(member, request.sentAt);
   const intervalMillis = pollIntervalOf(model, member, waits, reason !== null);
   const exact = intervalMillis === null ? undefined : waits.find((wait) => lastsFor(wait, intervalMillis));
   const long = waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS);
-  const commit = waitSinceCommit(member, request.first);
+  const commit = waitSinceCommit(member, request.sentAt);
   const isCertain = reason !== null || exact !== undefined;
   const wait = exact ?? (long?.since === 'fetch' ? long : (commit ?? long));
   // An event less than one poll interval before the member left can't have been its last poll.
@@ -88,9 +88,9 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
  * The poll interval of a member whose heartbeats stopped about that long after it got records or partitions; otherwise null. A static
  * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
  */
-export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequest, timeout }: Removal): number | null {
+export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequestAt, timeout }: Removal): number | null {
   if (member.instanceId === null && member.protocol !== 'consumer') return null;
-  const waits = waitsUntil(member, lastRequest);
+  const waits = waitsUntil(member, lastRequestAt);
   const intervalMillis = pollIntervalOf(model, member, waits, false);
   if (intervalMillis === null) return null;
   const heartbeatMillis = member.heartbeatIntervalMillis ?? (timeout?.millis ?? 0) / HEARTBEATS_PER_SESSION;
@@ -101,13 +101,13 @@ export function pollIntervalCausingRemoval(model: Model, { member, first: lastRe
 
 function keptRunning(model: Model, member: Member, leave: RequestInfo): boolean {
   if (successorOf(model, member) !== undefined) return true;
-  return wouldShowClosing(model) && elapsed(leave.first, connectionOf(model, leave)?.ended ?? model.capture.end) >= SHUTDOWN_MILLIS;
+  return wouldShowClosing(model) && elapsed(leave.sentAt, connectionOf(model, leave)?.ended ?? model.capture.end) >= SHUTDOWN_MILLIS;
 }
 
 function waitsUntil({ fetchedAt: fetched, assignment, request, isNew }: Member, end: PacketPosition): Wait[] {
   // An earlier Fetch belongs to the previous membership.
-  const hasFetched = fetched !== null && !(isNew && isAfter(request.first, fetched));
-  const assigned = assignment?.since ?? (isNew ? request.last : null);
+  const hasFetched = fetched !== null && !(isNew && isAfter(request.sentAt, fetched));
+  const assigned = assignment?.since ?? (isNew ? request.answeredAt : null);
   return [
     ...(hasFetched ? [{ since: 'fetch', millis: elapsed(fetched, end) } as const] : []),
     ...(assigned ? [{ since: 'assignment', millis: elapsed(assigned, end) } as const] : []),
@@ -135,8 +135,8 @@ export function sendsPollInterval({ profiles }: Model, client: Client): boolean 
 function pollIntervalOf(model: Model, member: Member, waits: readonly Wait[], hasReason: boolean): number | null {
   const source = timeoutSourceOf(model, member);
   if (source === undefined) return null;
-  const { pollIntervalMillis, sessionTimeoutMillis, latest } = source;
-  const isPollInterval = sendsPollInterval(model, latest.client);
+  const { pollIntervalMillis, sessionTimeoutMillis, lastRequest } = source;
+  const isPollInterval = sendsPollInterval(model, lastRequest.client);
   if (isPollInterval !== null) return isPollInterval ? pollIntervalMillis : null;
   // aiokafka sends its session timeout there by default, and version 0 of JoinGroup has no such field.
   const isOwnValue = pollIntervalMillis !== sessionTimeoutMillis || hasReason || waits.some((wait) => lastsFor(wait, pollIntervalMillis));
@@ -149,8 +149,8 @@ function pollIntervalOf(model: Model, member: Member, waits: readonly Wait[], ha
  */
 function isIdle(model: Model, offsets: readonly CommittedOffset[], { member, request, wait }: PollTimeout): boolean {
   const known = offsets.filter((lag) => knownSince(lag) !== null);
-  const back = successorOf(model, member)?.request.last ?? null;
-  const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(request.first, back) < wait.millis / 2;
-  const times = [secondsOf(request.first), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];
+  const back = successorOf(model, member)?.request.answeredAt ?? null;
+  const isBackSoon = back !== null && wait?.since === 'fetch' && elapsed(request.sentAt, back) < wait.millis / 2;
+  const times = [secondsOf(request.sentAt), ...(isBackSoon ? [secondsOf(back) + TOLERANCE_MILLIS / 1000] : [])];
   return known.length > 0 && times.every((time) => maxOf(known, (lag) => lagAt(lag, time)) <= MAX_UNSEEN_MARKERS);
 }

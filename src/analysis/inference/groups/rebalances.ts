@@ -75,7 +75,7 @@ type Generation = NonEmpty<Participant>;
 function generationsOf(model: Model, participants: readonly Participant[]): Generation[] {
   // A member that went on after a JoinGroup without a response no longer waits for that.
   const current = participants.filter(
-    ({ generation, member, join }) => generation !== PENDING || !(member && join && isAfter(member.steadySince, join.first)),
+    ({ generation, member, join }) => generation !== PENDING || !(member && join && isAfter(member.steadySince, join.sentAt)),
   );
   return [...indexed(current, ({ request }) => brokerAt(model, request.server)).values()]
     .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
@@ -95,9 +95,9 @@ function buildRebalance(
   const isPending = generation === PENDING;
   const isClassic = participants.every((each) => classicApis.has(each.request.apiKey) && each.leaderId !== '');
   // A member that is not the leader may repeat its JoinGroup after the rebalance.
-  const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, request.last));
+  const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.sentAt, request.answeredAt));
   const { first, last } = spanOf([request, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
-  const joinedAt = isPending ? (model.capture.end ?? last) : isClassic ? request.last : last;
+  const joinedAt = isPending ? (model.capture.end ?? last) : isClassic ? request.answeredAt : last;
   const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
 
   const isLate = ({ join, isNew, revocationMillis = 0 }: Participant) => {
@@ -105,24 +105,24 @@ function buildRebalance(
     if (!isClassic) return revocationMillis >= SIMULTANEOUS_MILLIS;
     return (
       generation > FIRST_GENERATION &&
-      elapsed(first, join.first) >= SIMULTANEOUS_MILLIS &&
-      elapsed(join.first, joinedAt) < SIMULTANEOUS_MILLIS
+      elapsed(first, join.sentAt) >= SIMULTANEOUS_MILLIS &&
+      elapsed(join.sentAt, joinedAt) < SIMULTANEOUS_MILLIS
     );
   };
   const late = inTime.filter(isLate).flatMap(({ member }) => member ?? []);
 
   const joined = new Set(participants.map(({ memberId }) => memberId));
-  const isAbsent = ({ id, end, latest, sessionTimeoutMillis }: Member) => {
-    const heldMillis = elapsed(end?.request.first ?? latest.last, joinedAt);
+  const isAbsent = ({ id, end, lastRequest, sessionTimeoutMillis }: Member) => {
+    const heldMillis = elapsed(end?.request.sentAt ?? lastRequest.answeredAt, joinedAt);
     const wasMember = heldMillis < SIMULTANEOUS_MILLIS + (end === null ? sessionTimeoutMillis : 0);
-    return wasMember && !joined.has(id) && wouldShow(model, latest, first, joinedAt);
+    return wasMember && !joined.has(id) && wouldShow(model, lastRequest, first, joinedAt);
   };
   const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= SIMULTANEOUS_MILLIS;
   const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
   const earlier = previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
   const retained = hasWaited ? retainedMembers(model, participants, first, joinedAt) : [];
   const absent = hasWaited ? [...retained, ...earlier.filter(isAbsent)] : [];
-  const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.request.first, joinedAt) >= 0);
+  const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.request.sentAt, joinedAt) >= 0);
 
   const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(model, each) ? (each.member ?? []) : []));
   const syncedAt = leader ? syncWaitEnd(model, leader) : null;
@@ -133,10 +133,10 @@ function buildRebalance(
 
 function syncWaitEnd(model: Model, { sync, member }: Participant): Instant | null {
   if (sync === undefined || member === undefined || sync.responseState === 'not-captured') return null;
-  if (!wasLeftWaiting(sync.responseState)) return sync.last;
+  if (!wasLeftWaiting(sync.responseState)) return sync.answeredAt;
   const end = connectionOf(model, sync)?.ended ?? model.capture.end;
   // A leader that went on without closing the connection got a response, which the capture missed.
-  const wentOn = isAfter(member.latest.first, sync.first) && elapsed(member.latest.first, end) > 0;
+  const wentOn = isAfter(member.lastRequest.sentAt, sync.sentAt) && elapsed(member.lastRequest.sentAt, end) > 0;
   return wentOn || !wouldShowResponse(model, sync, end) ? null : end;
 }
 
@@ -147,13 +147,13 @@ function syncWaitEnd(model: Model, { sync, member }: Participant): Instant | nul
 function retainedMembers(model: Model, participants: Generation, from: Instant, to: Instant): Member[] {
   return participants.flatMap(({ groupId, generation, memberId, request, join, sync }) => {
     const member = join || sync ? undefined : model.groups.member(groupId, memberId, request.server);
-    return member?.instanceId && member.generation < generation && wouldShow(model, member.latest, from, to) ? member : [];
+    return member?.instanceId && member.generation < generation && wouldShow(model, member.lastRequest, from, to) ? member : [];
   });
 }
 
 function neverSynced(model: Model, { join, sync, member }: Participant): boolean {
   if (join === undefined || sync !== undefined) return false;
   // If the member moved to another connection, the capture may have missed its SyncGroup.
-  const hasMoved = member?.latest.endpoint !== join.endpoint;
-  return !hasMoved && elapsed(join.last, model.capture.end) >= SYNC_MILLIS && wouldShow(model, join, join.last, null);
+  const hasMoved = member?.lastRequest.endpoint !== join.endpoint;
+  return !hasMoved && elapsed(join.answeredAt, model.capture.end) >= SYNC_MILLIS && wouldShow(model, join, join.answeredAt, null);
 }

@@ -50,7 +50,10 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
 
 /** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */
 function isBetweenRuns({ before, after, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
-  const [present, away] = [elapsed(before.request.first, endOf(before).last), elapsed(endOf(before).last, after.request.first)];
+  const [present, away] = [
+    elapsed(before.request.sentAt, endOf(before).answeredAt),
+    elapsed(endOf(before).answeredAt, after.request.sentAt),
+  ];
   return !isSameProcess && away > RESPAWN_MILLIS && (commitsAllRecords ?? (before.end?.how === 'left' && away > present));
 }
 
@@ -81,16 +84,16 @@ function loopsOf(model: Model, { group, members }: Membership): Loop[] {
  * Returns a test, by binary search, of whether some member joined before `rejoin.before` and was still active after `rejoin.after` joined.
  */
 function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => boolean {
-  const byJoin = members.toSorted((one, other) => compareTimes(one.request.first, other.request.first));
+  const byJoin = members.toSorted((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
   /** Each join, with the last packet of any member that had joined by then. */
   const joins: Span[] = [];
-  for (const { request, latest } of byJoin) {
-    const heard = joins.at(-1)?.last ?? latest.last;
-    joins.push({ first: request.first, last: isAfter(heard, latest.last) ? heard : latest.last });
+  for (const { request, lastRequest } of byJoin) {
+    const heard = joins.at(-1)?.last ?? lastRequest.answeredAt;
+    joins.push({ first: request.sentAt, last: isAfter(heard, lastRequest.answeredAt) ? heard : lastRequest.answeredAt });
   }
   return ({ before, after }) => {
-    const earlier = lastWhere(joins, ({ first }) => isAfter(before.request.first, first));
-    return earlier !== undefined && isAfter(earlier.last, after.request.first);
+    const earlier = lastWhere(joins, ({ first }) => isAfter(before.request.sentAt, first));
+    return earlier !== undefined && isAfter(earlier.last, after.request.sentAt);
   };
 }
 
@@ -99,7 +102,9 @@ function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => bool
  * member, whose OffsetFetch reveals a commit that the capture missed.
  */
 function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
-  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.first, last: after.latest.last })));
+  const { first, last } = spanOf(
+    rejoins.map(({ before, after }) => ({ first: before.request.sentAt, last: after.lastRequest.answeredAt })),
+  );
   const isDrained = (lag: CommittedOffset) => {
     const end = lag.log?.highWatermark.at(secondsOf(first)) ?? 0;
     return (lag.committed.at(secondsOf(last)) ?? end) >= end - MAX_UNSEEN_MARKERS;
@@ -108,8 +113,8 @@ function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]
 }
 
 /** The last request that a member sent as a member. */
-export function endOf({ end, latest }: Member): RequestInfo {
-  return end?.request ?? latest;
+export function endOf({ end, lastRequest }: Member): RequestInfo {
+  return end?.request ?? lastRequest;
 }
 
 /**
@@ -118,11 +123,11 @@ export function endOf({ end, latest }: Member): RequestInfo {
  */
 function runsOf(model: Model, members: readonly Member[]): Rejoin[][] {
   const isSeenGone = (member: Member) =>
-    member.end !== null || (isGone(model, member) && wouldShow(model, member.latest, member.latest.last, null));
+    member.end !== null || (isGone(model, member) && wouldShow(model, member.lastRequest, member.lastRequest.answeredAt, null));
   const admitted = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
   const events = [
-    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.request.first })),
-    ...admitted.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).first })),
+    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.request.sentAt })),
+    ...admitted.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).sentAt })),
   ].sort((one, other) => compareTimes(one.at, other.at));
   const ended: Member[] = [];
   const runs = new Map<Member, Rejoin[]>();
@@ -131,7 +136,7 @@ function runsOf(model: Model, members: readonly Member[]): Rejoin[][] {
     const isOwn = ({ request }: Member) => request.client === member.request.client;
     // If no client id matches, the index is -1, and `splice` takes the last entry.
     const [before] = isJoin ? ended.splice(ended.findLastIndex(isOwn), 1) : [];
-    if (before === undefined || elapsed(before.request.first, at) > CYCLE_MILLIS) continue;
+    if (before === undefined || elapsed(before.request.sentAt, at) > CYCLE_MILLIS) continue;
     const run = runs.get(before) ?? [];
     run.push({ before, after: member, isSameProcess: endOf(before).endpoint === member.request.endpoint });
     runs.delete(before);

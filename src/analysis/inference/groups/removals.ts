@@ -32,20 +32,20 @@ export function removalOf(model: Model, member: Member): Removal | null {
 }
 
 function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request'>) | null {
-  const { end, silence, latest, generation, hasLostCoordinator } = member;
+  const { end, silence, lastRequest, generation, hasLostCoordinator } = member;
   if (end !== null) return end.how === 'removed' && silence !== null ? { ...silence, request: end.request } : null;
   // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
   const request = generation > 0 && !hasLostCoordinator ? successorOf(model, member)?.request : undefined;
-  return request ? { first: latest.last, last: request.first, request } : null;
+  return request ? { first: lastRequest.answeredAt, last: request.sentAt, request } : null;
 }
 
 /** The first packet of each request that was refused because of a removal, or that ended its silence. */
 const refusedRequests = derived((model) => {
   const removals = Array.from(model.groups.members(), (member) => removalOf(model, member) ?? []).flat();
-  return new Set(removals.flatMap(({ request, last }) => [request.first, last]));
+  return new Set(removals.flatMap(({ request, last }) => [request.sentAt, last]));
 });
 
 /** Whether an error told a member that it had been removed after its session timeout. */
-export function isAfterSessionTimeout(model: Model, { group, request, latest }: Failure): boolean {
-  return group !== null && (refusedRequests(model).has(request.first) || refusedRequests(model).has(latest.first));
+export function isAfterSessionTimeout(model: Model, { group, request, lastRequest }: Failure): boolean {
+  return group !== null && (refusedRequests(model).has(request.sentAt) || refusedRequests(model).has(lastRequest.sentAt));
 }

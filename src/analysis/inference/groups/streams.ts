@@ -13,17 +13,19 @@ const STARTUP_MILLIS = 12_000;
 const startupStatuses = new Set(['MISSING_INTERNAL_TOPICS', 'ASSIGNMENT_DELAYED']);
 
 /** The statuses that a member of a Streams group still had at its last heartbeat, except those of a normal start. */
-export function lastingStatuses({ statuses, latest }: Member): Status[] {
-  return statuses.filter(({ name, since }) => !startupStatuses.has(name) || elapsed(since.last, latest.last) > STARTUP_MILLIS);
+export function lastingStatuses({ statuses, lastRequest }: Member): Status[] {
+  return statuses.filter(
+    ({ name, since }) => !startupStatuses.has(name) || elapsed(since.answeredAt, lastRequest.answeredAt) > STARTUP_MILLIS,
+  );
 }
 
 const internalTopicsByClient = derived(({ groups }) => {
   const byTopology = new Map<readonly Subtopology[], Set<string>>();
   const byClient = new Map<Client, Set<ReadonlySet<string>>>();
-  for (const { groupId, latest, protocol } of groups.members()) {
-    const topology = protocol === 'streams' ? groups.topologies.get(latest.server, groupId) : undefined;
+  for (const { groupId, lastRequest, protocol } of groups.members()) {
+    const topology = protocol === 'streams' ? groups.topologies.get(lastRequest.server, groupId) : undefined;
     const topics = topology && interned(byTopology, topology, () => new Set(topology.flatMap(({ internalTopics }) => internalTopics)));
-    if (topics) interned(byClient, latest.client, () => new Set()).add(topics);
+    if (topics) interned(byClient, lastRequest.client, () => new Set()).add(topics);
   }
   return byClient;
 });

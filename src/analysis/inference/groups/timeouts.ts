@@ -30,14 +30,14 @@ const statingMembers = derived((model) => {
 export function timeoutSourceOf(model: Model, member: Member): Member | undefined {
   if (member.hasStatedTimeouts) return member;
   const stating = statingMembers(model).get(groupOfMember(model, member));
-  return successorOf(model, member) ?? stating?.byClient.get(member.latest.client)?.[0] ?? stating?.first;
+  return successorOf(model, member) ?? stating?.byClient.get(member.lastRequest.client)?.[0] ?? stating?.first;
 }
 
 /** Null if the capture doesn't show it. Only classic members state it; for the others the broker sets it (KIP-848). */
 export function sessionTimeoutOf(model: Model, member: Member): Timeout | null {
   const source = timeoutSourceOf(model, member);
   if (source?.protocol !== 'classic' || (member.protocol ?? 'classic') !== 'classic') return null;
-  return { millis: source.sessionTimeoutMillis, isOwn: source.latest.client === member.latest.client };
+  return { millis: source.sessionTimeoutMillis, isOwn: source.lastRequest.client === member.lastRequest.client };
 }
 
 /** The shortest silence that can end a session whose timeout is unknown. */
@@ -54,7 +54,7 @@ const joinsByConnection = derived((model) => {
 export function successorOf(model: Model, member: Member): Member | undefined {
   const request = endOf(member);
   const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, request })) ?? [];
-  return lastWhere(latestFirst, (each) => isAfter(each.request.first, request.first));
+  return lastWhere(latestFirst, (each) => isAfter(each.request.sentAt, request.sentAt));
 }
 
 function connectionKey({ groupId, request }: Pick<Member, 'groupId' | 'request'>): string {

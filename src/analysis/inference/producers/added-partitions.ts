@@ -21,7 +21,7 @@ export function addedPartitionsInUse(model: Model, operation: Operation): Partit
   const { topic, count, request } = operation;
   const wasListed = (partition: Partition) => {
     const since = historiesOf(model, partition).at(-1)?.states[0]?.since;
-    return since !== undefined && isAfter(request.first, since);
+    return since !== undefined && isAfter(request.sentAt, since);
   };
   // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
   const isOldCountKnown = wasListed(topic.partition(0));

@@ -14,7 +14,7 @@ export interface Timeouts {
 }
 
 export const timeoutsOf = derived((model): Timeouts[] => {
-  const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.first, other.request.first));
+  const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
   const groups = grouped(all, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
   return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
 });
@@ -27,8 +27,8 @@ export function timeoutsBehind(model: Model, { code, request, details }: Failure
   const isCause = ({ producer, refusals }: Transaction) =>
     refusals !== null &&
     producer.transactionalId === (details.transactionalId ?? producer.transactionalId) &&
-    !isAfter(refusals.first.last, request.last) &&
-    !isAfter(request.last, refusals.latest.last);
+    !isAfter(refusals.firstRequest.answeredAt, request.answeredAt) &&
+    !isAfter(request.answeredAt, refusals.lastRequest.answeredAt);
   return byClient(model)
     .get(request.client)
     ?.find(({ transactions }) => transactions.some(isCause));

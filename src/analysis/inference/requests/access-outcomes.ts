@@ -18,7 +18,7 @@ export function accessOutcome(model: Model, operation: Operation) {
       end,
       stillHolds: end === own,
       /** The first later period with another state. */
-      replacement: () => periods.find(({ first, entry }) => isAfter(first, request.first) && stateOf(entry) !== own),
+      replacement: () => periods.find(({ first, entry }) => isAfter(first, request.sentAt) && stateOf(entry) !== own),
     };
   };
   if ('acl' in operation) {

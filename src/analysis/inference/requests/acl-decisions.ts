@@ -89,13 +89,13 @@ export function aclEffect(model: Model, change: Extract<Operation, { acl: Acl }>
   const outcomeOf = (access: Access, at: PacketPosition, isBefore = false) =>
     authorize(control.aclsOn(access, { at, isBefore }), access).outcome;
   const isComplete = showsAllAclsOn(model, request.server, refused);
-  const workedBefore = (operation = refused.operation) => hadAccess(model, failure.request, { ...refused, operation }, request.last);
+  const workedBefore = (operation = refused.operation) => hadAccess(model, failure.request, { ...refused, operation }, request.answeredAt);
   const isRestriction = (kind === 'acl-created') === (acl.permission === 'DENY');
   // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
   const access = isRestriction && refused.principal === null && workedBefore() ? { ...refused, principal: acl.principal } : refused;
-  const before = outcomeOf(access, request.first, true);
+  const before = outcomeOf(access, request.sentAt, true);
   const isAllowed = (each: Access) =>
-    [request.first, failure.request.first].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
+    [request.sentAt, failure.request.sentAt].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
   if (before === 'denied' || isAllowed(access)) return null;
   if (isRestriction && mismatchesOf(acl, access).length === 0) {
     if ([own ?? [], alternativeAccesses(model, failure, control.acls.targets)].flat().some(isAllowed)) return null;

@@ -204,7 +204,7 @@ function suspectsOf(model: Model): CausingChange[] {
       change,
       request: change.request,
       server: change.request.server,
-      at: change.request.first,
+      at: change.request.sentAt,
       causes: (failure) => operationCauses(model, change, failure),
     });
   for (const each of all.values())

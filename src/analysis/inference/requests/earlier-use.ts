@@ -33,7 +33,7 @@ export function hadAccess(model: Model, requester: RequestInfo, access: Access, 
   const { client, server } = requester;
   if (operation === 'CREATE')
     return (creationsByClient(model).get(client) ?? []).some(
-      (each) => isAfter(before, each.first) && mayBeOneCluster(model, each.server, server),
+      (each) => isAfter(before, each.sentAt) && mayBeOneCluster(model, each.server, server),
     );
   const flows = flowsBefore(model, requester, before);
   if (typeName === 'TRANSACTIONAL_ID')

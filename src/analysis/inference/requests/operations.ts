@@ -39,13 +39,13 @@ function isReset(model: Model, request: RequestInfo, group: Group, topics: reado
   const members = membersOf(model, group);
   if (nonMember.isRegular) return members.length > 0 && members.every(({ request }) => request.client !== client);
   if (nonMember.hasDescribed || nonMember.moved?.back) return true;
-  return members.length > 0 && members.every(({ latest }) => latest.endpoint !== endpoint);
+  return members.length > 0 && members.every(({ lastRequest }) => lastRequest.endpoint !== endpoint);
 }
 
 /** A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to. */
 function commitsWhatItRead(model: Model, request: RequestInfo, topics: readonly Topic[], { moved, isRegular }: NonMemberClient): boolean {
   const earlier = (positionsByClient(model).get(request.client) ?? []).filter(
-    (position) => topics.includes(position.topic.likely) && isAfter(request.first, position.request.first),
+    (position) => topics.includes(position.topic.likely) && isAfter(request.sentAt, position.request.sentAt),
   );
   return earlier.some(
     ({ firstOffset, furthest }) => furthest >= 0 && (isRegular || moved === null || (firstOffset < moved.to && moved.to <= furthest)),
@@ -83,7 +83,7 @@ function targetOf(operation: Operation): unknown {
 export function earlierUsers(operation: Operation): Client[] {
   const flows = 'topic' in operation ? operation.topic.flows : [];
   return flows
-    .filter(({ role, first }) => role !== 'follower' && isAfter(operation.request.last, first))
+    .filter(({ role, first }) => role !== 'follower' && isAfter(operation.request.answeredAt, first))
     .map(({ request }) => request.client);
 }
 

@@ -18,9 +18,9 @@ const increasesByTopic = derived((model) => {
   const operations = indexed(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
   const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
     const topic = topicAt(model, name, to.request.server);
-    const earlier = (operations.get(topic) ?? []).filter(({ request }) => isAfter(to.request.last, request.first));
+    const earlier = (operations.get(topic) ?? []).filter(({ request }) => isAfter(to.request.answeredAt, request.sentAt));
     const isReplaced = earlier.some(
-      ({ kind, request }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(request.first, from.request.last),
+      ({ kind, request }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(request.sentAt, from.request.answeredAt),
     );
     const isRequested = earlier.some((each) => each.kind === 'partitions-added' && each.count === to.count);
     return isReplaced ? [] : [{ topic, from, to, isRequested }];
@@ -36,5 +36,5 @@ export function unrequestedIncreases(model: Model): PartitionIncrease[] {
 /** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
 export function countBefore(model: Model, { topic, count, request }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
   const increases = increasesByTopic(model).get(topic);
-  return increases?.find(({ to }) => to.count === count && isAfter(to.request.last, request.first))?.from.count ?? null;
+  return increases?.find(({ to }) => to.count === count && isAfter(to.request.answeredAt, request.sentAt))?.from.count ?? null;
 }

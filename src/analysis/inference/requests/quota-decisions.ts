@@ -29,7 +29,7 @@ export function quotaClientOf(model: Model, request: RequestInfo): QuotaClient {
 /** The known quotas of one key for the sender of a request, in order of precedence. */
 export function quotasFor(model: Model, request: RequestInfo, key: string): Quota[] {
   const { quotas } = accessControlAt(model, request.server);
-  return quotasInOrder(quotaClientOf(model, request), key, (target) => quotas.entryAt(target, { at: request.last }));
+  return quotasInOrder(quotaClientOf(model, request), key, (target) => quotas.entryAt(target, { at: request.answeredAt }));
 }
 
 /** If the sender's login is not in the capture: for each user with quotas of its own, those that would apply if the sender were that user. */
@@ -39,7 +39,7 @@ export function quotasOfPossibleUsers(model: Model, request: RequestInfo): Quota
   const { quotas } = accessControlAt(model, request.server);
   const users = unique(quotas.targets, userOfQuota).filter((name) => name !== null);
   const applied = (name: string, key: string) =>
-    quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.last })).slice(0, 1);
+    quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.answeredAt })).slice(0, 1);
   return quotaKeysOf(request.apiKey)
     .flatMap((key) => users.flatMap((name) => applied(name, key)))
     .filter((quota) => userOfQuota(quota) !== null);
@@ -58,7 +58,7 @@ export function showsAllQuotasBefore(model: Model, request: RequestInfo, key: st
   const { quotas } = accessControlAt(model, request.server);
   const { user, clientId } = quotaClientOf(model, request);
   const entries = quotaEntitiesOf({ user: user ?? UNNAMED_USER, clientId }).map((entity) =>
-    quotas.entryAt({ entity, key }, { at: request.last }),
+    quotas.entryAt({ entity, key }, { at: request.answeredAt }),
   );
   const preceding = quota === undefined ? entries : entries.slice(0, entries.indexOf(quota));
   return model.operations.hasAllChanges && !preceding.includes(undefined);
@@ -78,11 +78,11 @@ export function loweredQuota(model: Model, change: Extract<Operation, { kind: 'q
   const applied = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
   const rankOf = (target: Pick<Quota, 'entity'>) =>
     quotaEntitiesOf(client).findIndex((each) => quotaId({ entity: each, key }) === quotaId({ entity: target.entity, key }));
-  const after = applied({ at: request.first });
+  const after = applied({ at: request.sentAt });
   if (after === undefined || rankOf(change) < 0 || rankOf(after) < rankOf(change) || applied({ at: failure.first }) !== after) return null;
   // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
-  if (value === null && quotas.entryAt(change, { at: request.first, isBefore: true }) === undefined) return after;
-  const before = applied({ at: request.first, isBefore: true });
+  if (value === null && quotas.entryAt(change, { at: request.sentAt, isBefore: true }) === undefined) return after;
+  const before = applied({ at: request.sentAt, isBefore: true });
   return before === undefined || after.value < before.value ? after : null;
 }
 

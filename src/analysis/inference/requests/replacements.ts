@@ -31,7 +31,7 @@ export const creationsAndDeletions = derived((model) =>
 export const replacements = derived((model): Replacement[] => {
   const requested = [...adjacentOperations(model)].flatMap(([deletion, { next: creation }]) => {
     if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
-    const [first, last] = [deletion.request.first, creation.request.last];
+    const [first, last] = [deletion.request.sentAt, creation.request.answeredAt];
     return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(model, deletion) };
   });
   return [...requested, ...idChangesOf(model).flatMap((change) => unrequested(model, change.topic, change) ?? [])];
@@ -59,12 +59,15 @@ function unrequested(model: Model, topic: Topic, idChange: Pick<IdChange, 'from'
   // A broker lists a deleted topic until it learns of the deletion.
   const deletion = operations.findLast(
     ({ kind, request }) =>
-      kind === 'topic-deleted' && !(elapsed(request.last, from.last) > PROPAGATION_MILLIS) && !(leastElapsed(to.last, request.first) > 0),
+      kind === 'topic-deleted' &&
+      !(elapsed(request.answeredAt, from.answeredAt) > PROPAGATION_MILLIS) &&
+      !(leastElapsed(to.answeredAt, request.sentAt) > 0),
   );
   if (deletion && adjacentOperations(model).get(deletion)?.next?.kind === 'topic-created') return null;
   const creation = operations.findLast(
-    ({ kind, request }) => kind === 'topic-created' && isAfter(request.last, from.last) && !isAfter(request.first, to.last),
+    ({ kind, request }) =>
+      kind === 'topic-created' && isAfter(request.answeredAt, from.answeredAt) && !isAfter(request.sentAt, to.answeredAt),
   );
   const wasTemporary = deletion !== undefined && isTemporaryTopic(model, deletion);
-  return { topic, deletion, creation, idChange, first: deletion?.request.first ?? from.last, last: to.last, wasTemporary };
+  return { topic, deletion, creation, idChange, first: deletion?.request.sentAt ?? from.answeredAt, last: to.answeredAt, wasTemporary };
 }

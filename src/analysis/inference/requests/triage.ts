@@ -132,7 +132,7 @@ export const routineFailures = derived((model): ReadonlySet<Failure> => {
 function isCheckBeforeCreation(model: Model, { code, topic, request, last }: Failure): boolean {
   if (topic === null || !unknownTopicErrors.has(code) || recordApis.has(request.apiKey)) return false;
   return (creations(model).get(topic) ?? []).some(
-    ({ request: { client, first } }) => client === request.client && isAfter(first, last) && !(elapsed(last, first) > RECOVERY_MILLIS),
+    ({ request: { client, sentAt } }) => client === request.client && isAfter(sentAt, last) && !(elapsed(last, sentAt) > RECOVERY_MILLIS),
   );
 }
 
@@ -164,7 +164,7 @@ type Verdict = 'minor' | 'notable' | 'harmful';
 
 function verdictInContext(model: Model, failure: Failure): Verdict {
   // The rule `clients-fenced` reports these.
-  if ([failure.request, failure.latest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
+  if ([failure.request, failure.lastRequest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
   if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
   const verdict = verdictOn(failure);
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
@@ -201,7 +201,7 @@ function familyOf({ code, request: { apiKey } }: Failure): ReportableError['fami
 export function outageBehindFailure(model: Model, { code, request, topic, first, longestSince }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
   const isAffected = (outage: Outage) => topic === null || !recordApis.has(request.apiKey) || mayHost(outage, topic);
-  return [longestSince, first, request.first].map((at) => outageAt(model, request.server, at, isAffected)).find(Boolean);
+  return [longestSince, first, request.sentAt].map((at) => outageAt(model, request.server, at, isAffected)).find(Boolean);
 }
 
 /** The reportable errors of one family, grouped by cause and cluster. */

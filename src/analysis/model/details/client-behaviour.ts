@@ -24,12 +24,12 @@ export class ClientBehaviour {
   forAllTopics = 0;
   forAllKeys = 0;
 
-  answered({ apiKey, first, last }: RequestInfo): void {
-    interned(this.waits, apiKey, () => new WaitingTime()).add(secondsOf(first), secondsOf(last));
+  answered({ apiKey, sentAt, answeredAt }: RequestInfo): void {
+    interned(this.waits, apiKey, () => new WaitingTime()).add(secondsOf(sentAt), secondsOf(answeredAt));
   }
 
-  sentBatch({ first }: RequestInfo, timestamp: number): void {
-    const ageMillis = secondsOf(first) * 1000 - timestamp;
+  sentBatch({ sentAt }: RequestInfo, timestamp: number): void {
+    const ageMillis = secondsOf(sentAt) * 1000 - timestamp;
     this.isClockAhead ||= ageMillis < -1;
     this.recordAges.record(Math.max(0, ageMillis) * 1e6);
   }

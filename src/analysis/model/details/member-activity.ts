@@ -24,16 +24,16 @@ export class MemberActivity {
   /** `countsSilence` is false before the time window. */
   sentHeartbeat(request: RequestInfo, countsSilence: boolean): void {
     // A request without a response is reported late.
-    if (this.heartbeat !== null && isAfter(this.heartbeat, request.first)) return;
+    if (this.heartbeat !== null && isAfter(this.heartbeat, request.sentAt)) return;
     const previous = this.#previous;
     const longestMillis = this.silence === null ? 0 : elapsed(this.silence.first, this.silence.last);
-    if (countsSilence && previous?.server === request.server && elapsed(previous.last, request.first) > longestMillis)
-      this.silence = { first: previous.last, last: request.first, heartbeat: request };
-    this.heartbeat = request.first;
+    if (countsSilence && previous?.server === request.server && elapsed(previous.answeredAt, request.sentAt) > longestMillis)
+      this.silence = { first: previous.answeredAt, last: request.sentAt, heartbeat: request };
+    this.heartbeat = request.sentAt;
     this.#previous = request;
   }
 
-  committed({ first: at }: RequestInfo, isRefused: boolean): void {
+  committed({ sentAt: at }: RequestInfo, isRefused: boolean): void {
     if (this.commit === null || !isAfter(this.commit.at, at)) this.commit = { at, isRefused };
   }
 }

@@ -83,7 +83,7 @@ export class ClientOffsets implements PartitionEvent {
 
   /** A request without a response is reported late, so it may still be the first. */
   fetchedAt(offset: number, request: RequestInfo): void {
-    if (this.began === null || isAfter(this.began.request.first, request.first)) this.began = { offset, request };
+    if (this.began === null || isAfter(this.began.request.sentAt, request.sentAt)) this.began = { offset, request };
   }
 }
 

@@ -50,9 +50,9 @@ export class Follower {
   }
 
   fetched(offset: number, request: RequestInfo): void {
-    const { first: at } = request;
+    const { sentAt: at } = request;
     // A request without a response is reported late.
-    if (isAfter(this.request.first, at)) return;
+    if (isAfter(this.request.sentAt, at)) return;
     this.request = request;
     if (offset === this.fetchOffset) return;
     if (offset < (this.fetchOffset ?? 0)) {
@@ -109,15 +109,15 @@ export class LeaderLog {
   }
 
   /** A response showed that the log reaches at least this offset. */
-  reaches(offset: number, { last: at }: RequestInfo): void {
+  reaches(offset: number, { answeredAt: at }: RequestInfo): void {
     if (offset > (this.end?.offset ?? -1)) this.end = { offset, at };
   }
 
   /** `offset` is the one after the batch. It is below the known end if the log was truncated. */
   appended(offset: number, request: RequestInfo, queuedNanos: number): void {
-    if (this.end !== null && isAfter(request.first, this.end.at)) this.end = null;
+    if (this.end !== null && isAfter(request.sentAt, this.end.at)) this.end = null;
     this.reaches(offset, request);
-    for (const follower of this.followers.values()) follower.appended({ offset, at: request.first, queuedNanos });
+    for (const follower of this.followers.values()) follower.appended({ offset, at: request.sentAt, queuedNanos });
   }
 }
 

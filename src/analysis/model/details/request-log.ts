@@ -49,7 +49,7 @@ export class ApiUsage extends ResponseCounts {
   constructor(request: RequestInfo) {
     super();
     this.request = request;
-    this.last = this.lastSent = request.first;
+    this.last = this.lastSent = request.sentAt;
   }
 
   add(call: Call): void {

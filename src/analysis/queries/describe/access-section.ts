@@ -30,7 +30,7 @@ export class AccessConcerns {
     const profiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
     const refused = failuresOfClients(facts, clients).flatMap(({ resource }) => resource ?? []);
     this.#facts = facts;
-    this.#requests = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.latest, principal: principals[0] ?? null }));
+    this.#requests = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.lastRequest, principal: principals[0] ?? null }));
     this.#principals = new Set(this.#requests.flatMap((request) => [ANY_PRINCIPAL, principalOf(model, request)]));
     this.#resources = [...[...topics, ...groups].map(namedResource), ...refused];
   }
@@ -53,7 +53,7 @@ export class AccessConcerns {
 const lastEvidence = oncePerCapture((facts) => {
   const { operations } = facts.model;
   const evidence = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const times = evidence.map(({ request }) => request.last).filter((at) => facts.hasHappened(at));
+  const times = evidence.map(({ request }) => request.answeredAt).filter((at) => facts.hasHappened(at));
   return times.length === 0 ? null : spanOf(times).last;
 });
 
@@ -67,7 +67,7 @@ export function accessSection(facts: PageFacts, subjects: Subjects, server: Serv
   const quotaRows = facts.visit(quotas.entriesAt({ at })).flatMap((quota) => {
     const request = concerns.limitedBy(quota);
     if (request === undefined) return [];
-    const isFirst = quotasFor(model, { ...request, last: at }, quota.key)[0] === quota;
+    const isFirst = quotasFor(model, { ...request, answeredAt: at }, quota.key)[0] === quota;
     const verdict = isFirst ? 'of those seen, this one applies' : 'another one takes precedence';
     const doubt = quotaClientOf(model, request).user === null && 'the login was not seen, so it is unknown which quota applies';
     return { weight: 2 + Number(isFirst), text: [message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`, plain(doubt || verdict)] };

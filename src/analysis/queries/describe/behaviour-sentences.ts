@@ -45,7 +45,7 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
 /** Requests of several APIs can wait at the same time, so the shares may add up to more than 100 %. */
 function waitingSentence(facts: PageFacts, usages: readonly ApiUsage[], all: readonly ClientBehaviour[]): Message | false {
   const activeMillis = sumOf([...indexed(usages, ({ request }) => request.client).values()], (own) => {
-    const { first, last } = spanOf(own.map(({ request, last }) => ({ first: request.first, last })));
+    const { first, last } = spanOf(own.map(({ request, last }) => ({ first: request.sentAt, last })));
     return elapsed(first, last);
   });
   const shares = Array.from(

@@ -54,7 +54,7 @@ const otherWritesAbout = lookup(
   ({ model: { configs }, scope }) => {
     const applied = new Set(configs.changes().map(({ by }) => by));
     const isOther = (write: ConfigWrite) => isCreation(write) || !(isAccepted(write) || (write.errorCode === null && applied.has(write)));
-    return configs.writes().filter((write) => isOther(write) && scope.overlaps(write.first));
+    return configs.writes().filter((write) => isOther(write) && scope.overlaps(write.sentAt));
   },
   (write, facts) => keysOfWrite(facts, write.resource, write.server, write),
 );
@@ -154,7 +154,7 @@ function writeEvents(facts: PageFacts, writes: readonly ConfigWrite[], actor: Ac
     [edits, layout, errorCode, validateOnly],
   ];
   return grouped(writes, sameAs).map((alike) => ({
-    ...spanOf(alike.map(({ first }) => first)),
+    ...spanOf(alike.map(({ sentAt }) => sentAt)),
     weight: 2,
     text: () => writeSentences(facts, alike, actor),
   }));
@@ -188,7 +188,7 @@ function targetsOf(operation: Operation): Mentioned | null {
 }
 
 const operationsNaming = lookup(
-  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlaps(request.first)),
+  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlaps(request.sentAt)),
   (operation) => {
     const targets = targetsOf(operation);
     return targets ? keysOf({ ...targets, clients: [operation.request.client] }) : [ANY_SUBJECT];
@@ -211,13 +211,13 @@ function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
 
 function operationEvents(facts: PageFacts, operations: readonly Operation[], actor: Actor): Event[] {
   return grouped(operations, (each) => [each.request.client.serial, { ...each, request: null, target: null }]).map((alike) => ({
-    ...spanOf(alike.map(({ request }) => request.first)),
+    ...spanOf(alike.map(({ request }) => request.sentAt)),
     weight: 3,
     text: () => {
       const [operation] = alike;
       return [
         message`${actor(operation.request)} ${operationMessage(operation)}${repeatsOf(alike.length, 1)}`,
-        ...(operation.kind === 'partitions-added' ? movedKeySentences(facts, operation.topic, operation.request.first) : []),
+        ...(operation.kind === 'partitions-added' ? movedKeySentences(facts, operation.topic, operation.request.sentAt) : []),
       ];
     },
   }));
@@ -249,14 +249,14 @@ const increasesOfTopics = lookup(
 /** Such a change happened between the last response with the old count and the first one with the new count. */
 function increaseEvents(facts: PageFacts, { topics }: Subjects): Event[] {
   return increasesOfTopics(facts, topics)
-    .filter(({ from, to }) => facts.scope.overlaps(from.request.last, to.request.last))
+    .filter(({ from, to }) => facts.scope.overlaps(from.request.answeredAt, to.request.answeredAt))
     .map((increase) => ({
-      first: increase.from.request.last,
-      last: increase.to.request.last,
+      first: increase.from.request.answeredAt,
+      last: increase.to.request.answeredAt,
       weight: 3,
       text: () => [
         increaseMessage([increase]),
-        ...movedKeySentences(facts, increase.topic, increase.from.request.last),
+        ...movedKeySentences(facts, increase.topic, increase.from.request.answeredAt),
         ...increaseSourceSentences([increase]),
       ],
     }));

@@ -33,7 +33,7 @@ function oldRecords(facts: PageFacts, configured: Configured): ConfigSymptom[] {
   const topic = topicOfConfig(model, configured).likely;
   const reads = clientOffsetsInTopics(facts, [topic]);
   const tooOld = reads.flatMap(({ began, request, times }: SeenOffsets) => {
-    const at = (began?.request ?? request).first;
+    const at = (began?.request ?? request).sentAt;
     const [retention, policy] = ['retention.ms', 'cleanup.policy'].map((key) => model.configs.valueAt(resource, key, at, server)?.value);
     const ageMillis = secondsOf(at) * 1000 - times.oldest;
     if (retention === undefined || Number(retention) < 0 || !listItems(policy ?? 'delete').includes('delete')) return [];

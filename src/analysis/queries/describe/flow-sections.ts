@@ -147,7 +147,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
     const values = instances.flatMap(({ request }) => model.profiles.of(request.client)?.settings.get('enable.idempotence') ?? []);
     return values.length > 0 ? plain(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
   };
-  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => scope.overlaps(retry.request.first));
+  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => scope.overlaps(retry.request.sentAt));
   return table(
     facts,
     title,
@@ -245,7 +245,7 @@ function transactionSentence(
   { model, scope }: PageFacts,
   { request, topic, transactionsCommitted, transactionsAborted }: Flow,
 ): Message | false {
-  const open = model.transactions.openOf(request.client).filter((each) => scope.overlaps(each.request.first, null));
+  const open = model.transactions.openOf(request.client).filter((each) => scope.overlaps(each.request.sentAt, null));
   const hasOpen = open.some((each) => topicsWrittenBy(model, each).includes(topic));
   if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return false;
   const ended = message`${transactionsCommitted} committed, ${transactionsAborted} aborted`;

@@ -33,8 +33,8 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
   const members = groups.flatMap((group) => facts.membersOf(group));
   const nameOf = memberNames(facts, members);
   const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
-  const committers = outsideCommitsToGroups(facts, groups).flatMap(({ group, request: { client, first } }) =>
-    facts.hasHappened(first) && hasCommitted(client) && !isMemberOf(model, client, group) ? client : [],
+  const committers = outsideCommitsToGroups(facts, groups).flatMap(({ group, request: { client, sentAt } }) =>
+    facts.hasHappened(sentAt) && hasCommitted(client) && !isMemberOf(model, client, group) ? client : [],
   );
   if (members.length + committers.length === 0) return { title, absent: 'members' };
   const isImplied = members.every((member) => readsAllItsTopics(facts, facts.topicsOf(member)));
@@ -92,7 +92,7 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
   const { request, confirmed, state, members } = description;
   const others = describedMembersOf(facts, group);
   if (others.length === 0 && members.length > 0) return [seen];
-  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : request.last);
+  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : request.answeredAt);
   const source = message`${say.api(request.apiKey)} at ${at}, when the group's state was ${name('text', state)}`;
   const described = table(
     facts,
@@ -119,16 +119,16 @@ function orNotSeen(members: readonly Member[], of: Column<Member>['of']): Column
 
 /** A member that is first seen late, and without a join, may have joined at a coordinator outside the capture. */
 export function joinedText(facts: PageFacts, { isNew, generation, request, sessionTimeoutMillis }: Member): Message {
-  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(request.first)}`;
-  const isEarly = elapsed(facts.model.capture.start, request.first) <= sessionTimeoutMillis;
-  return isEarly ? plain('before the capture') : message`before ${facts.when(request.first)}`;
+  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(request.sentAt)}`;
+  const isEarly = elapsed(facts.model.capture.start, request.sentAt) <= sessionTimeoutMillis;
+  return isEarly ? plain('before the capture') : message`before ${facts.when(request.sentAt)}`;
 }
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
 export function memberNames(facts: PageFacts, members: readonly Member[]): (member: Member) => Message {
-  const byId = indexed(members, ({ latest }) => latest.client.id);
-  const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ latest }) => latest.endpoint).length]));
-  const nameOf = clientNames(members.flatMap(({ request, latest }) => [request.client, latest.client]));
+  const byId = indexed(members, ({ lastRequest }) => lastRequest.client.id);
+  const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ lastRequest }) => lastRequest.endpoint).length]));
+  const nameOf = clientNames(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]));
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
     return withSharedId(facts.model).has(member) && endpointCounts.get(client.id) !== 1
@@ -162,41 +162,41 @@ function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List 
 const departures = derived((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
 
 /** Its coordinator redirected or disconnected it, so it may have gone on at a broker outside the capture. */
-export function isOutOfSight(facts: PageFacts, { latest, hasLostCoordinator }: Member): boolean {
-  const { endedBy, ended } = connectionOf(facts.model, latest) ?? {};
-  return hasLostCoordinator ? facts.hasHappened(latest.first) : endedBy === 'server' && !!ended && facts.hasHappened(ended);
+export function isOutOfSight(facts: PageFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
+  const { endedBy, ended } = connectionOf(facts.model, lastRequest) ?? {};
+  return hasLostCoordinator ? facts.hasHappened(lastRequest.sentAt) : endedBy === 'server' && !!ended && facts.hasHappened(ended);
 }
 
 /** What had become of a member by the end of the time window; null if it was still there. */
 export function absenceOf(facts: PageFacts, member: Member): Message | null {
-  const { end, fencedAt, latest, sessionTimeoutMillis } = member;
+  const { end, fencedAt, lastRequest, sessionTimeoutMillis } = member;
   const departure = departures(facts.model).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
   // The capture shows only when a member learned of its removal.
-  if (end && facts.hasHappened(end.request.first))
-    return message`${end.how === 'left' ? 'left at' : 'already removed at'} ${facts.when(end.request.first)}`;
+  if (end && facts.hasHappened(end.request.sentAt))
+    return message`${end.how === 'left' ? 'left at' : 'already removed at'} ${facts.when(end.request.sentAt)}`;
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
-  return isOutOfSight(facts, member) || elapsed(latest.last, facts.end) > sessionTimeoutMillis
-    ? message`last seen at ${facts.when(latest.last)}`
+  return isOutOfSight(facts, member) || elapsed(lastRequest.answeredAt, facts.end) > sessionTimeoutMillis
+    ? message`last seen at ${facts.when(lastRequest.answeredAt)}`
     : null;
 }
 
 /** Who took over an instance id, why members left, and what a Streams coordinator reported. */
 function memberSentences(facts: PageFacts, members: readonly Member[]): Message[] {
-  const takeovers = members.flatMap(({ request, latest, instanceId }) => {
-    if (instanceId === null || request.client === latest.client || !facts.hasHappened(latest.first)) return [];
+  const takeovers = members.flatMap(({ request, lastRequest, instanceId }) => {
+    if (instanceId === null || request.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return [];
     return [
-      message`${say.clientOnHost(latest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`,
+      message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`,
     ];
   });
   const reasons = indexed(
-    members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.request.first) ? { ...end.request, reason: end.reason } : [])),
+    members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.request.sentAt) ? { ...end.request, reason: end.reason } : [])),
     ({ reason }) => reason,
   );
   const statuses = members.flatMap((member) =>
     lastingStatuses(member)
-      .filter(({ since }) => facts.hasHappened(since.first))
-      .map((status) => ({ ...status, who: say.client(member.latest.client) })),
+      .filter(({ since }) => facts.hasHappened(since.sentAt))
+      .map((status) => ({ ...status, who: say.client(member.lastRequest.client) })),
   );
   return [
     ...takeovers,

@@ -48,7 +48,7 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): { at: PacketPos
   const deletion = updates.findLast(({ kind }) => kind === 'deletion');
   if (deletion === undefined) return undefined;
   const isDescribed = resource.descriptions.some(
-    ({ last }) => isAfter(last, deletion.write?.last ?? deletion.at) && scope.overlaps(last, null),
+    ({ last }) => isAfter(last, deletion.write?.answeredAt ?? deletion.at) && scope.overlaps(last, null),
   );
   return { at: timeOf(deletion), isCreatedAgain: deletion !== updates.at(-1) || isDescribed };
 }

@@ -170,7 +170,7 @@ export function diskSection(facts: PageFacts, broker: Broker): Section {
       },
       { heading: 'volume', of: ({ totalBytes }) => size(totalBytes), isNumber: true },
       { heading: 'free', of: ({ usableBytes }) => size(usableBytes), isNumber: true },
-      { heading: 'described at', of: ({ request }) => facts.when(request.last), isExtra: true, ifSame: after('described at') },
+      { heading: 'described at', of: ({ request }) => facts.when(request.answeredAt), isExtra: true, ifSame: after('described at') },
     ],
     { weightOf: ({ errorCode }) => (errorCode === 0 ? 0 : ABNORMAL) },
   );

@@ -26,9 +26,9 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
     const { heartbeat = null, commit = null } = facts.details.activities.get(member) ?? {};
     return { member, heartbeat, commit, fetch: lastFetchOf(facts, member), silence: silenceText(facts, member) };
   });
-  const hosts = unique(members, ({ latest }) => latest.client.host);
-  const hasHostInName = (member: Member) => messageText(nameOf(member)).includes(member.latest.client.host);
-  const hasRejoins = unique(members, ({ latest }) => latest.client).length < members.length;
+  const hosts = unique(members, ({ lastRequest }) => lastRequest.client.host);
+  const hasHostInName = (member: Member) => messageText(nameOf(member)).includes(member.lastRequest.client.host);
+  const hasRejoins = unique(members, ({ lastRequest }) => lastRequest.client).length < members.length;
   const millisSince = (at: PacketPosition | null | undefined) => elapsed(at ?? facts.scope.span.start, facts.end) || 0;
   return table(
     facts,
@@ -37,7 +37,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
     [
       { heading: 'client', of: ({ member }) => nameOf(member), ifSame: after('client') },
       hosts.length > 1 &&
-        !members.every(hasHostInName) && { heading: 'host', of: ({ member }) => say.host(member.latest.client.host), isExtra: true },
+        !members.every(hasHostInName) && { heading: 'host', of: ({ member }) => say.host(member.lastRequest.client.host), isExtra: true },
       hasRejoins && { heading: 'joined', of: ({ member }) => joinedText(facts, member) },
       { heading: 'heartbeat', of: ({ heartbeat }) => (heartbeat ? facts.when(heartbeat) : NONE) },
       { heading: 'fetch', of: ({ fetch }) => (fetch ? message`${fetch.isShared ? '≤ ' : ''}${facts.when(fetch.at)}` : NONE) },
@@ -57,7 +57,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           const hasStopped = millis >= MIN_STALL_SECONDS * 1000 && member.assignment?.partitions !== 0 && !absenceOf(facts, member);
           return (
             hasStopped &&
-            message`the heartbeats of ${say.client(member.latest.client)} went on for ${say.duration(millis)} after its last Fetch in the capture`
+            message`the heartbeats of ${say.client(member.lastRequest.client)} went on for ${say.duration(millis)} after its last Fetch in the capture`
           );
         }),
         rows.some(({ fetch }) => fetch?.isShared) &&
@@ -70,8 +70,8 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
 /** The member that took each member's place in its client. A client that has several members at once has no entries. */
 const successors = derived((model) => {
   const next = new Map<Member, Member | undefined>();
-  for (const all of indexed(model.groups.members(), ({ latest }) => latest.client).values()) {
-    const isSequence = all.every(({ request }, at) => !isAfter(all[at - 1]?.latest.first ?? request.first, request.first));
+  for (const all of indexed(model.groups.members(), ({ lastRequest }) => lastRequest.client).values()) {
+    const isSequence = all.every(({ request }, at) => !isAfter(all[at - 1]?.lastRequest.sentAt ?? request.sentAt, request.sentAt));
     if (isSequence) for (const [at, member] of all.entries()) next.set(member, all[at + 1]);
   }
   return next;
@@ -81,8 +81,8 @@ const successors = derived((model) => {
 function lastFetchOf({ model, details }: PageFacts, member: Member): { readonly at: PacketPosition; readonly isShared: boolean } | null {
   const successor = successors(model).get(member);
   const next = successor && details.activities.get(successor);
-  const at = next ? next.fetchBefore : details.lastFetches.get(member.latest.client);
-  return !at || (member.isNew && isAfter(member.request.first, at)) ? null : { at, isShared: !successors(model).has(member) };
+  const at = next ? next.fetchBefore : details.lastFetches.get(member.lastRequest.client);
+  return !at || (member.isNew && isAfter(member.request.sentAt, at)) ? null : { at, isShared: !successors(model).has(member) };
 }
 
 /** `36 s (13:29:05 to 13:29:41)`; null if the silence is too short to matter. */

@@ -214,7 +214,7 @@ function valuesOf(facts: PageFacts, { group, partition, readings, position, owne
 function committedText(facts: PageFacts, position: Offset) {
   if (!isCommitted(position)) {
     const { first, latest } = position;
-    return offsetMove(facts, facts.scope.overlaps(first.request.first) ? { value: first.startOffset } : null, {
+    return offsetMove(facts, facts.scope.overlaps(first.request.sentAt) ? { value: first.startOffset } : null, {
       value: latest.startOffset,
     });
   }

@@ -17,15 +17,15 @@ import type { Subjects } from './subjects.ts';
 
 const allowedMillis = ({ allowedWait }: Unanswered) => (Number.isFinite(allowedWait.allowedMillis) ? allowedWait.allowedMillis : 0);
 
-const clientAndServer = ({ request: { client, server, first } }: { readonly request: RequestInfo }, { scope }: PageFacts) =>
-  scope.overlaps(first) ? [client, server] : [];
+const clientAndServer = ({ request: { client, server, sentAt } }: { readonly request: RequestInfo }, { scope }: PageFacts) =>
+  scope.overlaps(sentAt) ? [client, server] : [];
 
 /** The requests that had long been in flight at the end. A rebalance or an earlier long poll may justify that. */
 const longWaitsOf = lookup(({ model, end }) => {
   const isLong = (each: Unanswered) =>
     each.request.responseState === 'in-flight' &&
-    elapsed(each.request.first, end) >= TIMEOUT_MILLIS &&
-    elapsed(each.request.first, pendingUntil(model, each.request)) >= allowedMillis(each) + TIMEOUT_MILLIS;
+    elapsed(each.request.sentAt, end) >= TIMEOUT_MILLIS &&
+    elapsed(each.request.sentAt, pendingUntil(model, each.request)) >= allowedMillis(each) + TIMEOUT_MILLIS;
   return model.connections.unanswered.all().filter(isLong);
 }, clientAndServer);
 
@@ -60,7 +60,7 @@ function requestEvents(
   text: (requests: Message, span: Span) => Sentences,
 ): Event[] {
   if (all.length === 0) return [];
-  const span = spanOf(all.map(({ request }) => request.first));
+  const span = spanOf(all.map(({ request }) => request.sentAt));
   const brokers = say.brokers(all.map(({ request }) => brokerAt(model, request.server)));
   const apis = say.listed(all.map(({ request }) => say.api(request.apiKey)));
   return [{ ...span, weight: all.length, text: () => text(message`${say.counted(all.length, 'request')} to ${brokers} (${apis})`, span) }];

@@ -153,11 +153,11 @@ export class PageFacts {
       likely,
     );
     this.positions = indexed(
-      positionsOf(model).filter(({ request }) => this.hasHappened(request.first)),
+      positionsOf(model).filter(({ request }) => this.hasHappened(request.sentAt)),
       likely,
     );
     this.listedTopics = indexed(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
-    const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.request).first);
+    const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.request).sentAt);
     this.#participants =
       scope.filter?.options.until === undefined
         ? null
@@ -216,30 +216,30 @@ export class PageFacts {
   topicsOf(member: Member): MemberTopics | undefined {
     const own = this.#participants ? this.#participants.get(member)?.at(-1) : this.model.groups.participants.of(member);
     const described = describedTopicsOf(this.model, member);
-    return filledIn(own, described && this.hasHappened(described.request.first) ? described : undefined);
+    return filledIn(own, described && this.hasHappened(described.request.sentAt) ? described : undefined);
   }
 
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
   descriptionOf(group: Group): GroupDescription | undefined {
     const description = currentDescription(this.model, group);
-    return description && this.hasHappened(description.request.first) ? description : undefined;
+    return description && this.hasHappened(description.request.sentAt) ? description : undefined;
   }
 
   /** Whether a member had left its group, or been removed from it. */
   isGone(member: Member): boolean {
-    if (member.end !== null) return this.hasHappened(member.end.request.first);
-    return isGone(this.model, member) && elapsed(member.latest.last, this.end) > member.sessionTimeoutMillis;
+    if (member.end !== null) return this.hasHappened(member.end.request.sentAt);
+    return isGone(this.model, member) && elapsed(member.lastRequest.answeredAt, this.end) > member.sessionTimeoutMillis;
   }
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
     const all = this.visit(membersOf(this.model, group));
-    return all.filter(({ request, end }) => this.scope.overlaps(request.first, end?.request.last ?? null));
+    return all.filter(({ request, end }) => this.scope.overlaps(request.sentAt, end?.request.answeredAt ?? null));
   }
 
   /** A request that shows a member's client and coordinator in the time window. Both may change later. */
-  requestOf({ request, latest }: Member): RequestInfo {
-    return this.hasHappened(latest.first) ? latest : request;
+  requestOf({ request, lastRequest }: Member): RequestInfo {
+    return this.hasHappened(lastRequest.sentAt) ? lastRequest : request;
   }
 
   /** The client that sent the first request on a connection; null if it carried none. */

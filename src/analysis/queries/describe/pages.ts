@@ -160,7 +160,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
 function groupPage(facts: PageFacts, group: Group): DescribePage {
   const { model } = facts;
   const members = facts.membersOf(group);
-  const clients = [...new Set(members.flatMap(({ request, latest }) => [request.client, latest.client]))];
+  const clients = [...new Set(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]))];
   const flows = flowsAbout(facts, [group]);
   const offsets = offsetsAbout(facts, [group]);
   const topics = unique(
@@ -251,7 +251,7 @@ function onlyDescribedNote(facts: PageFacts, { id }: Group): Message {
 
 const membersOfClients = lookup(
   ({ model }) => [...model.groups.members()],
-  ({ request, latest }) => [request.client, latest.client],
+  ({ request, lastRequest }) => [request.client, lastRequest.client],
 );
 
 function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
@@ -324,7 +324,7 @@ function withoutFlows(usages: PageFacts['usages']): Section {
 }
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
-  const { first, last } = spanOf(usages.map(({ request, last }) => ({ first: request.first, last })));
+  const { first, last } = spanOf(usages.map(({ request, last }) => ({ first: request.sentAt, last })));
   return message`active ${facts.when(first, last)}`;
 }
 

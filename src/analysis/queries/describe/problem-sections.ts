@@ -159,9 +159,9 @@ function shrunkListings(facts: PageFacts, { clients }: Subjects): Event[] {
   return clients.flatMap((client) => {
     const { first, latest } = facts.details.requests.listings.get(client) ?? {};
     if (!first || !latest || latest.topics * 2 > first.topics) return [];
-    const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.request.last)}`;
+    const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.request.answeredAt)}`;
     const text = () => [message`Metadata for all topics listed ${say.counted(latest.topics, 'topic')} to ${say.client(client)}; ${before}`];
-    return first === latest ? [] : { first: latest.request.last, last: latest.request.last, weight: 1, text };
+    return first === latest ? [] : { first: latest.request.answeredAt, last: latest.request.answeredAt, weight: 1, text };
   });
 }
 
@@ -213,7 +213,7 @@ function errorSentences({ model, details: log, end }: PageFacts, subjects: Subje
   const [first] = failures;
   const { details } = first;
   const [acl, refusal] = [missingAcl(model, first), refusalOf(model, first)];
-  const [sentRequest, ...otherRequests] = unique(failures, (failure) => log.requests.failed.get(failure.request.first)).filter(
+  const [sentRequest, ...otherRequests] = unique(failures, (failure) => log.requests.failed.get(failure.request.sentAt)).filter(
     (each) => each !== undefined,
   );
   const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);

@@ -46,7 +46,7 @@ export const readingsOf = oncePerCapture((facts): ((flow: Flow) => Reading[]) =>
 function fetchReading({ model }: PageFacts, partition: Partition, all: readonly SeenOffsets[]): Reading {
   const began = earliest(all);
   const isTold = (kind: OffsetKind) =>
-    all.some(({ told }) => began && told[kind]?.offset === began.offset && !isAfter(told[kind].request.last, began.request.first));
+    all.some(({ told }) => began && told[kind]?.offset === began.offset && !isAfter(told[kind].request.answeredAt, began.request.sentAt));
   const wasReading = all.some((each) => each.hasFetchedBefore) || (began && connectionOf(model, began.request)?.attempts === 0);
   return {
     partition,
@@ -58,7 +58,8 @@ function fetchReading({ model }: PageFacts, partition: Partition, all: readonly 
 
 export function earliest<Began extends { readonly request: RequestInfo }>(all: readonly { readonly began: Began | null }[]): Began | null {
   return (
-    all.flatMap(({ began }) => (began ? [began] : [])).sort((one, other) => compareTimes(one.request.first, other.request.first))[0] ?? null
+    all.flatMap(({ began }) => (began ? [began] : [])).sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt))[0] ??
+    null
   );
 }
 

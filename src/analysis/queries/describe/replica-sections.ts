@@ -140,7 +140,7 @@ export function reassignmentSection(facts: PageFacts, topic: Topic): Section {
       { heading: 'partition', of: ({ partition }) => message`${partition}`, isName: true },
       { heading: 'to replicas', of: ({ target }) => nodeIds(target) },
       { heading: 'adding', of: ({ adding }) => nodeIds(adding) },
-      { heading: 'running at', of: ({ request }) => facts.when(request.last), ifSame: after('running at') },
+      { heading: 'running at', of: ({ request }) => facts.when(request.answeredAt), ifSame: after('running at') },
       {
         heading: 'leader throttle',
         of: ({ partition }) => throttleOf('leader', partition, leaderOf(partition)),

@@ -93,7 +93,7 @@ const overdueByClient = derived((model) => indexed(requestsOverdue(model), ({ cl
 /** The overdue requests with the client, server and API of this one. */
 function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: RequestInfo): number {
   const own = overdueByClient(model).get(client) ?? [];
-  return own.filter((each) => each.server === server && each.apiKey === apiKey && scope.overlaps(each.first)).length;
+  return own.filter((each) => each.server === server && each.apiKey === apiKey && scope.overlaps(each.sentAt)).length;
 }
 
 /** `usages` are of one API. The numbers are those of its row in `summary`. */

@@ -154,13 +154,13 @@ function stateSentences(facts: PageFacts, topic: Topic, partitions: readonly Par
   const displaced = states.filter(({ leader, replicas }) => leader !== null && leader >= 0 && replicas !== null && replicas[0] !== leader);
   const times = states.flatMap(({ replicas, stateTime }) => (replicas?.length !== 1 && stateTime ? stateTime : [])).sort();
   const [oldest, newest = oldest] = [times[0], times.at(-1)].map((time) => (time ? parseIsoTime(time) : undefined));
-  const deletion = operationsOnTopic(model, topic, 'topic-deleted').findLast(({ request }) => facts.hasHappened(request.first));
+  const deletion = operationsOnTopic(model, topic, 'topic-deleted').findLast(({ request }) => facts.hasHappened(request.sentAt));
   return [
     oldest && message`the replicas and ISRs are as of ${facts.when(oldest, newest)}`,
     displaced.length > 0 &&
       message`the preferred leader, which is the first replica, does not lead ${say.plural(displaced.length, 'partition')} ${numberRanges(displaced.map(({ partition }) => partition.index))}`,
     deletion &&
-      message`the topic was deleted at ${facts.when(deletion.request.first)}; offsets that were seen before that are of the deleted topic`,
+      message`the topic was deleted at ${facts.when(deletion.request.sentAt)}; offsets that were seen before that are of the deleted topic`,
   ];
 }
 

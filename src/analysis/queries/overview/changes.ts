@@ -77,14 +77,14 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
   const events: Event[] = [
     ...grouped(effective, identity).map((alike) => eventOf(alike, changeMessage)),
     ...repeatsAmong(own, model).map((repeats) => eventOf(repeats, repeatsAction)),
-    ...grouped(operations, ({ request, kind }) => [request.first.capture, request.first.number, kind]).map((alike) => ({
-      at: alike[0].request.first,
+    ...grouped(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]).map((alike) => ({
+      at: alike[0].request.sentAt,
       by: alike[0].request,
-      isHarmful: problems.has(alike[0].request.first.number),
+      isHarmful: problems.has(alike[0].request.sentAt.number),
       message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
     })),
-    ...alikeIncreases(unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.request.first))).map((alike) => ({
-      at: alike[0].to.request.last,
+    ...alikeIncreases(unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.request.sentAt))).map((alike) => ({
+      at: alike[0].to.request.answeredAt,
       by: null,
       isHarmful: false,
       message: () => increaseMessage(alike),
@@ -164,14 +164,14 @@ export function configLanes(context: OverviewContext): Lane[] {
 
 /** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
 function startOf({ at, by, inherited }: ConfigChange): number | null {
-  return millisOf(by === null ? (inherited.at(-1)?.write.first ?? at) : at);
+  return millisOf(by === null ? (inherited.at(-1)?.write.sentAt ?? at) : at);
 }
 
 function bandsOf(context: OverviewContext, steps: Changes): Band[] {
   const edges = context.axis.millis;
   const [{ key, from: original, resource, at, server }] = steps;
   const { writes = [] } = context.model.configs.get(resource.type, resource.name, server) ?? {};
-  const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.first));
+  const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.sentAt));
   const isSecret = steps.some((step) => step.isSecret);
   const state = (config: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
     const { value, isSet } = config;
@@ -185,7 +185,7 @@ function bandsOf(context: OverviewContext, steps: Changes): Band[] {
   const isRestored = (to: ConfigValue) =>
     to.value === null ? to.isSet === false && !original.isSet : isSameValue(to.value, original.value);
   const states = [
-    { ...state(original, false), start: millisOf(creation?.first ?? null) ?? (edges[0] as number) },
+    { ...state(original, false), start: millisOf(creation?.sentAt ?? null) ?? (edges[0] as number) },
     ...steps.slice(0, LANE_BANDS + 1).map((step, index) => ({
       ...(index < LANE_BANDS
         ? state(step.to, !isRestored(step.to))

@@ -52,8 +52,8 @@ export interface ClientFacts {
   readonly stages: readonly Stage[];
 }
 
-const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
-const departuresByClient = derived((model) => indexed(departuresWithoutLeaving(model), ({ member }) => member.latest.client));
+const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ lastRequest }) => lastRequest.client));
+const departuresByClient = derived((model) => indexed(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
 const failuresByClient = derived((model) => indexed(failuresOf(model), ({ request }) => request.client));
 const deliveriesByClient = derived((model) => indexed(shareDeliveriesIn(model), ({ client }) => client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
@@ -119,7 +119,9 @@ function wouldShowCommit(model: Model, profile: Profile, members: readonly Membe
   const own = members.filter(({ groupId }) => groupId === group);
   if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
   if (committingHosts(model).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
-  return own.every(({ request, latest }) => [request, latest].every((place) => wouldShow(model, place, request.first, latest.last)));
+  return own.every(({ request, lastRequest }) =>
+    [request, lastRequest].every((place) => wouldShow(model, place, request.sentAt, lastRequest.answeredAt)),
+  );
 }
 
 /**

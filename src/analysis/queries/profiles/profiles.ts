@@ -38,7 +38,7 @@ export function profileRow(model: Model, profile: Profile, packets: PacketNames)
     isUnusual: traits.length > 0,
   }));
   const text = say.joined(' ', ...lines.map((each) => each.text));
-  const { end, latest } = lifeCycle;
+  const { end, lastRequest } = lifeCycle;
   const row: ProfileRow = {
     type: 'profile',
     clientId: client.id,
@@ -57,9 +57,9 @@ export function profileRow(model: Model, profile: Profile, packets: PacketNames)
     stages,
     starts: lifeCycle.starts,
     endedBy: end?.by ?? null,
-    ...packets.ref(lifeCycle.first.first),
-    firstTime: isoTime(lifeCycle.first.first),
-    lastTime: isoTime(end !== null && isAfter(end.at, latest.last) ? end.at : latest.last),
+    ...packets.ref(lifeCycle.firstRequest.sentAt),
+    firstTime: isoTime(lifeCycle.firstRequest.sentAt),
+    lastTime: isoTime(end !== null && isAfter(end.at, lastRequest.answeredAt) ? end.at : lastRequest.answeredAt),
     unusual: traits.filter((trait) => found.some((each) => each.traits.includes(trait))),
     text: messageText(text),
     lines: lines.map(({ text, brief, isUnusual }) => withMessages({ text: messageText(text), isUnusual }, { text, brief })),

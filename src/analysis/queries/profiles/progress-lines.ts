@@ -74,7 +74,7 @@ function lastStepLine(model: Model, { profile, members, stages }: ClientFacts): 
   const { requests, lifeCycle, client } = profile;
   const isWorking = [PRODUCE, FETCH, SHARE_FETCH].some((apiKey) => requests.has(apiKey));
   if (isWorking || profile.sharesConnections || client.nodeId !== null) return null;
-  if (lifeCycle.end === null && !(elapsed(lifeCycle.first.first, model.capture.end) > NEXT_STEP_MILLIS)) return null;
+  if (lifeCycle.end === null && !(elapsed(lifeCycle.firstRequest.sentAt, model.capture.end) > NEXT_STEP_MILLIS)) return null;
   const stopped = (text: Message) => line(text, 'stopped-early');
   const isConsumer = profile.settings.has('max.poll.interval.ms');
   if (isConsumer && members.length > 0 && members.every(({ assignment, hadPartitions }) => assignment !== null && !hadPartitions))
@@ -118,13 +118,13 @@ function lifeCycleLine(model: Model, facts: ClientFacts): Line | null {
 
 function endingOf(model: Model, { profile, members }: ClientFacts, isWithoutLeaving: boolean): Line | null {
   const { client, lifeCycle, latestDelivery } = profile;
-  const { end, latest } = lifeCycle;
-  const until = capturedUntil(model, latest.server);
+  const { end, lastRequest } = lifeCycle;
+  const until = capturedUntil(model, lastRequest.server);
   // A client may go on with the other brokers, and close a connection that it no longer uses. But a member needs its coordinator.
   const broker = members.length === 0 ? onlyBrokerOf(model, client) : null;
   if (end === null) {
-    const silence = elapsed(latest.last, until);
-    if (!(silence > SILENCE_MILLIS && wouldShowClosing(model) && wouldShow(model, latest, latest.last, until))) return null;
+    const silence = elapsed(lastRequest.answeredAt, until);
+    if (!(silence > SILENCE_MILLIS && wouldShowClosing(model) && wouldShow(model, lastRequest, lastRequest.answeredAt, until))) return null;
     if (broker)
       return line(message`sent nothing to ${say.broker(broker)} in the last ${say.duration(silence)}; it may have used other brokers`);
     const where = wouldShowAllBrokers(model) ? '' : ' to the captured brokers';
@@ -140,7 +140,7 @@ function endingOf(model: Model, { profile, members }: ClientFacts, isWithoutLeav
   if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${all}${when}`, 'ended');
   if (broker) return line(message`closed ${all} to ${say.broker(broker)}${when}`);
   if (!isWithoutLeaving) return line(message`closed ${all}${when}`, 'ended');
-  const sinceRecords = elapsed(latestDelivery?.last ?? null, end.at);
+  const sinceRecords = elapsed(latestDelivery?.answeredAt ?? null, end.at);
   const isRightAfter = sinceRecords >= 0 && sinceRecords < RIGHT_AFTER_MILLIS;
   const moment = isRightAfter ? message` ${say.duration(sinceRecords)} after it last got records` : when;
   return line(message`closed ${all}${moment}, without leaving its group`, 'ended');

@@ -130,7 +130,7 @@ function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRe
   const own = members.filter(({ groupId }) => groupId === reads[0].group);
   const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || own.some(({ end }) => end?.how === 'left');
   if (hasEnded && own.every(({ isNew }) => isNew)) return line(plain('never committed'), 'no-commit');
-  const millis = Math.max(0, ...own.slice(-1).map(({ latest }) => elapsed(firstDelivery.last, latest.last)));
+  const millis = Math.max(0, ...own.slice(-1).map(({ lastRequest }) => elapsed(firstDelivery.answeredAt, lastRequest.answeredAt)));
   if (!(millis > 0)) return null;
   return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
 }

@@ -24,8 +24,8 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
   const heldUntil = new WeakMap<ConnectionState, PacketPosition>();
   const uses = new WeakMap<ConnectionState, Use>();
 
-  function behaviourOf({ client, first }: RequestInfo): ClientBehaviour | undefined {
-    if (!choice.hasClient(client) || !scope.overlaps(first)) return undefined;
+  function behaviourOf({ client, sentAt }: RequestInfo): ClientBehaviour | undefined {
+    if (!choice.hasClient(client) || !scope.overlaps(sentAt)) return undefined;
     return interned(behaviours, client, () => new ClientBehaviour());
   }
 
@@ -50,7 +50,7 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
       const behaviour = behaviourOf(exchange.request);
       if (behaviour === undefined) return;
       used(behaviour, exchange.connectionState, true, 0);
-      const sinceFetch = elapsed(heldUntil.get(exchange.connectionState) ?? null, exchange.request.first);
+      const sinceFetch = elapsed(heldUntil.get(exchange.connectionState) ?? null, exchange.request.sentAt);
       if (sinceFetch < 0) behaviour.producesDuringFetch++;
       else if (sinceFetch <= RIGHT_AFTER_MILLIS) behaviour.producesAfterFetch++;
     },
@@ -63,10 +63,10 @@ export function clientDetails({ behaviours }: Details, choice: SubjectChoice, sc
 
     Fetch({ request, connectionState, requestOutline }) {
       const behaviour = behaviourOf(request);
-      const waitMillis = Math.min(requestOutline?.maxWaitMs ?? 0, elapsed(request.first, request.last));
+      const waitMillis = Math.min(requestOutline?.maxWaitMs ?? 0, elapsed(request.sentAt, request.answeredAt));
       if (behaviour === undefined || !(waitMillis > RIGHT_AFTER_MILLIS)) return;
       used(behaviour, connectionState, false, waitMillis);
-      heldUntil.set(connectionState, request.last);
+      heldUntil.set(connectionState, request.answeredAt);
     },
 
     Metadata(exchange) {

@@ -11,16 +11,16 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
     partitions: {
       requested(event) {
         const { request, topic, isId, offset } = event;
-        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.first, null)) return;
+        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.sentAt, null)) return;
         const offsets = details.offsetsOf(event);
-        if (!scope.overlaps(request.first)) offsets.hasFetchedBefore = true;
+        if (!scope.overlaps(request.sentAt)) offsets.hasFetchedBefore = true;
         else if (offset >= 0) offsets.fetchedAt(offset, request);
       },
 
       fetched(event, { decoded: { response, exchange }, requestOutline }) {
         const { request, topic, isId, errorCode, batches } = event;
         if (errorCode !== 0 || response === null || (requestOutline?.replicaId ?? -1) >= 0) return;
-        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.first)) return;
+        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.sentAt)) return;
         const offsets = details.offsetsOf(event);
         // A request in a fetch session repeats an offset only if that has changed (KIP-227), which may have been before the capture.
         const requested = event.position?.offset ?? -1;

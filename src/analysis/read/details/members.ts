@@ -18,7 +18,7 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
     requestBody,
     responseBody,
   }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
-    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || !scope.overlaps(request.first, null)) return undefined;
+    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || !scope.overlaps(request.sentAt, null)) return undefined;
     const memberId = requestBody.memberId || (responseBody !== null && 'memberId' in responseBody && responseBody.memberId);
     const { groups } = scope.model;
     let member = memberId ? groups.member(requestBody.groupId, memberId, request.server) : undefined;
@@ -28,7 +28,7 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   }
 
   function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
-    activityOf(exchange)?.sentHeartbeat(exchange.request, scope.overlaps(exchange.request.first));
+    activityOf(exchange)?.sentHeartbeat(exchange.request, scope.overlaps(exchange.request.sentAt));
   }
 
   function readJoin(exchange: ReadExchange<JoinApi>): void {
@@ -40,8 +40,8 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
     activityOf(exchange)?.committed(exchange.request, isRefused() === true);
   }
 
-  function readFetch({ request: { client, first } }: ReadExchange): void {
-    if (scope.overlaps(first, null) && !isAfter(lastFetches.get(client) ?? first, first)) lastFetches.set(client, first);
+  function readFetch({ request: { client, sentAt } }: ReadExchange): void {
+    if (scope.overlaps(sentAt, null) && !isAfter(lastFetches.get(client) ?? sentAt, sentAt)) lastFetches.set(client, sentAt);
   }
 
   return {

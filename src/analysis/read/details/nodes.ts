@@ -15,7 +15,7 @@ const known = (bytes = -1) => (bytes < 0 || bytes >= 2 ** 63 ? null : bytes);
 
 /** Reads which brokers a cluster lists, and their disks. */
 export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Handler {
-  const timeOf = ({ first, last }: RequestInfo) => (scope.overlaps(first, null) ? last : null);
+  const timeOf = ({ sentAt, answeredAt }: RequestInfo) => (scope.overlaps(sentAt, null) ? answeredAt : null);
   return {
     readsMalformed: true,
 
@@ -52,7 +52,7 @@ export function serverErrors(details: Details, _choice: SubjectChoice, scope: Sc
   details.errorsByServer = counts.errors;
   return {
     anyApi(exchange, model) {
-      if (scope.overlaps(exchange.request.first)) errors.anyApi?.(exchange, model, counts);
+      if (scope.overlaps(exchange.request.sentAt)) errors.anyApi?.(exchange, model, counts);
     },
   };
 }

@@ -18,19 +18,19 @@ const listedKinds = new Map<number, OffsetKind>([
 export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
   function told(event: PartitionEvent, kind: OffsetKind, offset: number): void {
     const { request } = event;
-    if (scope.overlaps(request.first)) details.offsetsOf(event).told[kind] ??= { offset, request };
+    if (scope.overlaps(request.sentAt)) details.offsetsOf(event).told[kind] ??= { offset, request };
   }
 
   return {
     partitions: {
       produced(event) {
         const { request, topic, isId } = event;
-        if (choice.mayNeed(request.client, topic, isId) && scope.overlaps(request.first)) details.produced(event);
+        if (choice.mayNeed(request.client, topic, isId) && scope.overlaps(request.sentAt)) details.produced(event);
       },
     },
 
     ListOffsets({ request, requestBody, responseBody }) {
-      if (requestBody === null || responseBody === null || !scope.overlaps(request.first, null)) return;
+      if (requestBody === null || responseBody === null || !scope.overlaps(request.sentAt, null)) return;
       const asked = new ByPartition<number>();
       for (const { name, partitions } of requestBody.topics)
         for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
@@ -44,18 +44,18 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
     },
 
     OffsetFetch(exchange) {
-      if (!scope.overlaps(exchange.request.first, null)) return;
+      if (!scope.overlaps(exchange.request.sentAt, null)) return;
       for (const { request, group, topic, isId, partition, offset } of fetchedOffsets(exchange)) {
         if (choice.filter?.options.group !== undefined && !choice.hasResource(GROUP, group)) continue;
         if (!choice.mayNeed(request.client, topic, isId)) continue;
         const event = { request, topic, partition };
         if (offset >= 0) told(event, 'committed', offset);
-        else details.uncommitted.set(request.server, `${partition} ${topic} ${group}`, { ...event, group, at: request.first });
+        else details.uncommitted.set(request.server, `${partition} ${topic} ${group}`, { ...event, group, at: request.sentAt });
       }
     },
 
     DescribeLogDirs({ request, responseBody }) {
-      if (!scope.overlaps(request.first, null)) return;
+      if (!scope.overlaps(request.sentAt, null)) return;
       for (const { name: topic, partitions } of responseBody?.results.flatMap(({ topics }) => topics) ?? []) {
         // A future replica is the copy that is being moved to another directory (KIP-113).
         for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey } of choice.hasTopic(topic) ? partitions : [])

@@ -26,7 +26,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
         const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
         const valueBytes = value === NO_ENTRY ? null : contentBytes(record, value);
         counts.inspected((key === NO_ENTRY ? 0 : contentBytes(record, key)) + (valueBytes ?? 0));
-        tally.add(partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes, request.first);
+        tally.add(partition, key === NO_ENTRY ? null : digestOf(contentBuffer(record, key)), valueBytes, request.sentAt);
       }
     }
   }
@@ -34,7 +34,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
   function readFetch(exchange: ReadExchange): void {
     const { request, decoded, requestOutline, responseOutline } = exchange;
     if (hasWrites || counts.isFull || decoded.response === null || decoded.exchange.response?.omittedBytes) return;
-    if ((requestOutline?.replicaId ?? -1) >= 0 || !scope.overlaps(request.first)) return;
+    if ((requestOutline?.replicaId ?? -1) >= 0 || !scope.overlaps(request.sentAt)) return;
     for (const { topic, partitions } of responseOutline?.topics ?? []) {
       for (const data of choice.hasTopic(topic) ? partitions : []) {
         if (batchesOf(decoded, 'response', data).records === 0) continue;
@@ -56,7 +56,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     partitions: {
       produced(event, exchange) {
         const { request, decoded } = exchange;
-        if (counts.isFull || decoded.request === null || decoded.exchange.request.omittedBytes || !scope.overlaps(request.first)) return;
+        if (counts.isFull || decoded.request === null || decoded.exchange.request.omittedBytes || !scope.overlaps(request.sentAt)) return;
         if ((event.errorCode !== 0 && event.acks !== 0) || !choice.hasTopic(event.topic)) return;
         hasWrites = true;
         const tally = counts.of(scope.model.topics.name(event.topic), request.server, 'written');

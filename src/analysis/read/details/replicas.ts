@@ -12,12 +12,12 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
   const byName = ({ request, topic, partition }: PartitionEvent) => ({ request, topic: scope.model.topics.name(topic), partition });
   /** Negative for a consumer, and after the time window. */
   const followerOf = ({ request, requestOutline }: ReadExchange) =>
-    scope.overlaps(request.first, null) ? (requestOutline?.replicaId ?? -1) : -1;
+    scope.overlaps(request.sentAt, null) ? (requestOutline?.replicaId ?? -1) : -1;
   return {
     partitions: {
       produced(event, { decoded }) {
         const { request, topic, errorCode, baseOffset, batches } = event;
-        if (errorCode === 0 && baseOffset >= 0 && batches.records > 0 && isChosen(topic) && scope.overlaps(request.first))
+        if (errorCode === 0 && baseOffset >= 0 && batches.records > 0 && isChosen(topic) && scope.overlaps(request.sentAt))
           replicas.appended(byName(event), baseOffset + batches.records, decoded.exchange.waited?.nanos ?? 0);
       },
 
@@ -42,7 +42,7 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
     },
 
     AlterPartitionReassignments({ request, requestBody, responseBody }, { topics }) {
-      if (requestBody === null || responseBody?.errorCode !== 0 || !scope.overlaps(request.first, null)) return;
+      if (requestBody === null || responseBody?.errorCode !== 0 || !scope.overlaps(request.sentAt, null)) return;
       const errors = new ByPartition<number>();
       for (const { name, partitions } of responseBody.responses)
         for (const each of partitions) errors.set(name, each.partitionIndex, each.errorCode);
@@ -59,7 +59,7 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
 
     // The response leaves out the partitions that aren't being reassigned (KIP-455).
     ListPartitionReassignments({ request, requestBody, responseBody }) {
-      if (requestBody === null || responseBody?.errorCode !== 0 || !scope.overlaps(request.first, null)) return;
+      if (requestBody === null || responseBody?.errorCode !== 0 || !scope.overlaps(request.sentAt, null)) return;
       if (requestBody.topics === null) replicas.listings.set(request.server, 'latest', request);
       for (const { name: topic, partitionIndexes } of requestBody.topics ?? [])
         for (const partition of partitionIndexes)

@@ -37,10 +37,10 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
   let current: ConnectionLog | null = null;
 
   /** `partitions` are all those of the topic; none if the response doesn't list them. The model's count ignores a stale response. */
-  function recordTopic({ server, last }: RequestInfo, name: string, partitions: readonly unknown[] = []): void {
+  function recordTopic({ server, answeredAt }: RequestInfo, name: string, partitions: readonly unknown[] = []): void {
     const topic = topics.ensure(server, name, () => ({ name, server, partitions: null }));
-    if (partitions.length > 0 && (topic.partitions === null || scope.overlaps(last, null)))
-      topic.partitions = { count: scope.model.topics.partitionCount(name, server) ?? partitions.length, at: last };
+    if (partitions.length > 0 && (topic.partitions === null || scope.overlaps(answeredAt, null)))
+      topic.partitions = { count: scope.model.topics.partitionCount(name, server) ?? partitions.length, at: answeredAt };
   }
 
   return {
@@ -60,13 +60,13 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
 
     anyApi({ request, decoded: { response }, requestOutline, responseOutline }) {
       const sentRequest = current?.latest;
-      if (sentRequest?.call.first.number !== request.first.number) return;
+      if (sentRequest?.call.first.number !== request.sentAt.number) return;
       if (requestOutline !== null) {
         sentRequest.declared = requestOutline;
         sentRequest.topics = responseOutline?.topics.length ? responseOutline.topics : requestOutline.topics;
       }
       if (!response?.hasErrorCode) return;
-      requests.failed.set(request.first, sentRequest);
+      requests.failed.set(request.sentAt, sentRequest);
       sentRequest.usage.failed++;
       sentRequest.usage.failedBytes += sentRequest.bytes;
     },
@@ -110,8 +110,13 @@ export function requestDetails({ requests, topics, coordinators }: Details, choi
     },
 
     // Before version 4 a request is for one key.
-    FindCoordinator({ request: { server, first }, requestBody, responseBody }) {
-      if (requestBody === null || responseBody === null || (requestBody.keyType ?? GROUP_KEY) !== GROUP_KEY || !scope.overlaps(first, null))
+    FindCoordinator({ request: { server, sentAt }, requestBody, responseBody }) {
+      if (
+        requestBody === null ||
+        responseBody === null ||
+        (requestBody.keyType ?? GROUP_KEY) !== GROUP_KEY ||
+        !scope.overlaps(sentAt, null)
+      )
         return;
       for (const { key: group, nodeId, errorCode } of responseBody.coordinators ?? [
         { key: requestBody.key, nodeId: responseBody.nodeId, errorCode: responseBody.errorCode },

@@ -141,7 +141,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
 /** Latency tables also count the time behind earlier requests, so their maximum can be well above the longest delay. */
 function queuedSentence(group: NonEmpty<Wait>): Message | null {
   // The latency of a Fetch also has the wait that it allowed.
-  const latency = maxOf(group, ({ request, until }) => (request.apiKey === FETCH ? 0 : elapsed(request.first, until)));
+  const latency = maxOf(group, ({ request, until }) => (request.apiKey === FETCH ? 0 : elapsed(request.sentAt, until)));
   if (latency < maxOf(group, ({ millis }) => millis) + MIN_QUEUED_MILLIS) return null;
   return message`requests also queued behind earlier ones, so clients waited up to ${say.duration(latency)} in total`;
 }
@@ -153,7 +153,7 @@ function queuedSentence(group: NonEmpty<Wait>): Message | null {
 function outageAround(model: Model, group: NonEmpty<Wait>): Outage[] {
   const byOutage = indexed(group, ({ request, broker }) => {
     const at = (time: Instant) => outageAt(model, request.server, time, (each) => brokerOf(model, each) === broker, RECOVERY_MILLIS);
-    return at(request.first) ?? at(request.last);
+    return at(request.sentAt) ?? at(request.answeredAt);
   });
   return [...byOutage].flatMap(([outage, { length }]) => (outage !== undefined && length * 2 > group.length ? outage : []));
 }
@@ -166,7 +166,7 @@ function shrunkAfter(model: Model, { request, broker }: Wait): PartitionState[] 
   return partitionChanges(model)
     .filter(({ leader, from, to }) => leader === broker && to.isr.length < from.isr.length)
     .map(({ to }) => to)
-    .filter(({ since }) => isAfter(since, request.first) && elapsed(request.last, since) < TIMEOUT_MILLIS);
+    .filter(({ since }) => isAfter(since, request.sentAt) && elapsed(request.answeredAt, since) < TIMEOUT_MILLIS);
 }
 
 /**
@@ -176,6 +176,6 @@ function shrunkAfter(model: Model, { request, broker }: Wait): PartitionState[] 
 function belowMinIsr(model: Model, { request }: Wait) {
   return reportedErrors(model)
     .filter(({ failure }) => minIsrErrors.has(failure.code) && mayBeOneCluster(model, failure.request.server, request.server))
-    .filter(({ failure }) => isAfter(failure.last, request.first) && elapsed(request.last, failure.first) < TIMEOUT_MILLIS)
+    .filter(({ failure }) => isAfter(failure.last, request.sentAt) && elapsed(request.answeredAt, failure.first) < TIMEOUT_MILLIS)
     .flatMap(({ cause }) => cause ?? []);
 }

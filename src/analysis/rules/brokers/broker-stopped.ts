@@ -130,8 +130,8 @@ function recordsLostIn(model: Model, outage: Outage): number {
     (server) => lossesByServer(model).get(server) ?? [],
   );
   return sumOf(losses, ({ request, proof, records }) => {
-    const isBefore = elapsed(request.first, stops[0]?.at ?? first) >= 0 && elapsed(request.last, first) < ISR_MILLIS;
-    return isBefore && elapsed(proof.last, first) < EARLY_MILLIS ? records : 0;
+    const isBefore = elapsed(request.sentAt, stops[0]?.at ?? first) >= 0 && elapsed(request.answeredAt, first) < ISR_MILLIS;
+    return isBefore && elapsed(proof.answeredAt, first) < EARLY_MILLIS ? records : 0;
   });
 }
 

@@ -32,7 +32,7 @@ export const isrShrunk: Rule = {
     const reassignments = indexed(adminOperations(model), (each) => (each.kind === 'reassigned' ? each.topic : null));
     const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(model, nodeId, state);
     const isPlanned = (period: OutOfSyncPeriod) =>
-      !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ request }) => isPartOfReassignment(period, request.first));
+      !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ request }) => isPartOfReassignment(period, request.sentAt));
     const unplanned = outOfSyncPeriods(model).filter((period) => period.hadLeader && !isPlanned(period));
     const causeOf = (period: OutOfSyncPeriod) => outageOf(period) ?? period.broker;
     for (const [cause, group] of indexed(unplanned, causeOf)) {

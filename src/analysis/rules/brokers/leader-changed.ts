@@ -42,7 +42,7 @@ export const leaderChanged: Rule = {
       const variantOf = ({ to }: LeaderMove): Variant => (to.leader < 0 ? 'offline' : to.leader === failedNodeId ? 'returned' : 'moved');
       for (const group of grouped(all, (move) => [variantOf(move), move.oldLeader.clusterId])) {
         const variant = variantOf(group[0]);
-        const shownBy = group.flatMap(({ to }) => to.sign?.first.apiKey ?? []);
+        const shownBy = group.flatMap(({ to }) => to.sign?.firstRequest.apiKey ?? []);
         const finding: Finding = {
           ...describe(model, group, variant),
           variant,

@@ -51,7 +51,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
     ],
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),
-    ...spanOf(dirs.map((dir) => ({ first: dir.request.last, last: dir.last }))),
+    ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),
     server: request.server,
     evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: request.server },
     harm: { kind: 'data-at-risk', count: Math.max(partitions.size, 1) },

@@ -53,7 +53,7 @@ export const replicasShort: Rule = {
 /** Whether the latest write that partition 0 accepted had acks=all, and came after `since`. */
 function acceptedAcksAll(model: Model, topic: Topic, since: PacketPosition): boolean {
   const write = logsOf(model).get(topic.partition(0))?.producer;
-  if (!write || !isAfter(write.first, since)) return false;
+  if (!write || !isAfter(write.sentAt, since)) return false;
   return topic.flows.some(({ request, acks }) => request.client === write.client && acks === ACKS_ALL);
 }
 

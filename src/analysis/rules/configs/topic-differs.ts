@@ -111,22 +111,22 @@ function mismatches(model: Model) {
 
 function* configDifferences(write: ConfigWrite, model: Model): Generator<Difference> {
   const { configs } = model;
-  const { resource, edits, created, client, first, last, server } = write;
+  const { resource, edits, created, client, sentAt, answeredAt, server } = write;
   for (const { key, value } of edits) {
     const later = isAccepted(write) && !created?.get(key) ? firstContradiction(write, key, model) : undefined;
-    const found = isAccepted(write) ? (later?.configs ?? created)?.get(key) : configs.valueAt(resource, key, last, server);
+    const found = isAccepted(write) ? (later?.configs ?? created)?.get(key) : configs.valueAt(resource, key, answeredAt, server);
     if (value === null || !found?.value || isSameValue(found.value, value) || isSecretConfig(resource.type, key)) continue;
     // A reconciler alters the existing topic afterwards, so the difference is only temporary.
     const latest = configs.history.changesOf(resource, key, server).at(-1);
-    if (latest?.by?.client === client && isAfter(latest.at, first)) continue;
+    if (latest?.by?.client === client && isAfter(latest.at, sentAt)) continue;
     const deletes = (policy: string) => listItems(policy).includes('delete');
-    const isKeptForever = () => configs.valueAt(resource, 'retention.ms', last, server)?.value === '-1';
-    const isCorrected = latest !== undefined && isAfter(latest.at, last) && isSameValue(latest.to.value, value);
+    const isKeptForever = () => configs.valueAt(resource, 'retention.ms', answeredAt, server)?.value === '-1';
+    const isCorrected = latest !== undefined && isAfter(latest.at, answeredAt) && isSameValue(latest.to.value, value);
     const [seen] = allDescriptions(configs.get(resource.type, resource.name, server) as ConfigResource);
-    const isLate = !later && latest === undefined && elapsed(last, seen?.first ?? null) > PROPAGATION_MILLIS;
+    const isLate = !later && latest === undefined && elapsed(answeredAt, seen?.first ?? null) > PROPAGATION_MILLIS;
     const remark = isCorrected ? message`corrected later` : isLate ? message`seen only later` : null;
     const has = sourcedMessage(resource, key, found, remark);
-    const when = later ? message`in a description ${say.duration(elapsed(last, later.first))} later, ` : [];
+    const when = later ? message`in a description ${say.duration(elapsed(answeredAt, later.first))} later, ` : [];
     yield {
       key,
       setting: say.configKey(key),
@@ -139,14 +139,16 @@ function* configDifferences(write: ConfigWrite, model: Model): Generator<Differe
 
 /** The first description of a new topic with this key, if no broker ever confirmed the value that CreateTopics asked for. */
 function firstContradiction(write: ConfigWrite, key: string, model: Model): ResourceDescription | undefined {
-  const { resource, server, last } = write;
+  const { resource, server, answeredAt } = write;
   if (
     !contradictedChanges(model)
       .get(write)
       ?.some((change) => change.key === key)
   )
     return undefined;
-  return model.configs.get(TOPIC, resource.name, server)?.descriptions.find((each) => isAfter(each.first, last) && each.configs.get(key));
+  return model.configs
+    .get(TOPIC, resource.name, server)
+    ?.descriptions.find((each) => isAfter(each.first, answeredAt) && each.configs.get(key));
 }
 
 const contradictedChanges = derived(({ configs }) =>

@@ -57,7 +57,7 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
     ...spanOf([request, ...misdirected]),
     server,
     evidence: { view: 'lines', apis: [METADATA], server },
-    harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.request, each.latest])),
+    harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.request, each.lastRequest])),
     subjects: misdirected,
   };
 }
@@ -71,7 +71,7 @@ function leadsToSeveral(model: Model, server: Server, kind: 'broker' | 'cluster'
     probableCause: message`the address is a load balancer`,
     about: { brokers, servers: [server] },
     count: ids.length,
-    ...spanOf(ids.map(({ request }) => request.last)),
+    ...spanOf(ids.map(({ request }) => request.answeredAt)),
     server,
     evidence: { view: 'lines', apis: [kind === 'broker' ? DESCRIBE_CONFIGS : METADATA], server },
   };

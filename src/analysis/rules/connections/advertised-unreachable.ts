@@ -72,7 +72,7 @@ function neverLeftBootstrap(model: Model, bootstrap: Bootstrap): boolean {
   const { request, advertised, isRemote, requests, namesTopics, last } = bootstrap;
   const { client, server } = request;
   if (advertised.length === 0) return false;
-  const keepsAsking = requests >= MIN_REQUESTS && elapsed(request.last, last) < requests * RETRY_MILLIS;
+  const keepsAsking = requests >= MIN_REQUESTS && elapsed(request.answeredAt, last) < requests * RETRY_MILLIS;
   const used = serversUsedBy(model, client.host, server);
   if (hasOtherPort(bootstrap))
     return keepsAsking && used.length === 0 && !advertised.some(({ address }) => acceptingAddresses(model).has(address));
@@ -131,10 +131,10 @@ function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
     about: { servers: [request.server, ...advertised.map(({ address }) => serverAt(model, address))], clients, hosts },
     showValuesOf,
     count: group.length,
-    ...spanOf(group.map((each) => each.request.last)),
+    ...spanOf(group.map((each) => each.request.answeredAt)),
     ...sentBy(request),
     evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
-    harm: { kind: 'blocked', clients: group.length, millis: elapsed(request.last, model.capture.end) },
+    harm: { kind: 'blocked', clients: group.length, millis: elapsed(request.answeredAt, model.capture.end) },
     subjects: attempts,
     until: model.capture.end,
   };
@@ -164,7 +164,7 @@ function unresolved(model: Model, group: NonEmpty<FailedLookup>, waiting: readon
     about: { servers: [request.server], clients: stuck, hosts },
     showValuesOf,
     count,
-    ...spanOf([request.last, first, last]),
+    ...spanOf([request.answeredAt, first, last]),
     ...(waiting.length > 0 ? sentBy(request) : { server: request.server }),
     evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
     harm: isHarmful ? { kind: 'blocked', clients: stuck.length, millis: elapsed(first, model.capture.end) } : null,

@@ -70,7 +70,7 @@ function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: 
 function missingVersions(model: Model): Finding[] {
   const idle = [...model.profiles.all()].filter(hasAskedNothing);
   if (idle.length === 0 || !wouldShowAllBrokers(model)) return [];
-  const gaps = idle.flatMap(({ software, lifeCycle: { latest: request } }) => {
+  const gaps = idle.flatMap(({ software, lifeCycle: { lastRequest: request } }) => {
     const { offer } = model.servers.of(request.server);
     if (!offer?.versions.has(DESCRIBE_CONFIGS)) return [];
     const need = NEEDED_VERSIONS.find(

@@ -57,7 +57,7 @@ export const closedUnanswered: Rule = {
     for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
     yield* closedFor(model, 'idle', (group) => {
       const idle = say.atLeast(
-        group.map(({ answeredAt, request }) => elapsed(answeredAt, request.first)),
+        group.map(({ answeredAt, request }) => elapsed(answeredAt, request.sentAt)),
         say.duration,
       );
       return {
@@ -120,7 +120,7 @@ function commonTrait(model: Model, group: readonly Closing[]) {
     return { cause: [message`the request had ${sizeOf(oldest)}`], probableCause, showValuesOf };
   }
   // A broker closes the connection at the first request after the session has expired, even if it couldn't tell the client (KIP-368).
-  const closedAges = oldest.map((each) => elapsed(opened(each), each.request.first));
+  const closedAges = oldest.map((each) => elapsed(opened(each), each.request.sentAt));
   const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
   const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
   if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown'))

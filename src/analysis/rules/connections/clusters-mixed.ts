@@ -41,7 +41,7 @@ export const clustersMixed: Rule = {
         probableCause: choosesAtStart && message`its bootstrap.servers has addresses of different clusters`,
         about: { servers, clients: [client], hosts: [client.host], topics: written.flat().map(({ topic }) => topic) },
         count: ids.length,
-        ...spanOf(ids.map(({ request }) => request.last)),
+        ...spanOf(ids.map(({ request }) => request.answeredAt)),
         client: client.host,
         clientId: client.id,
         evidence: { view: 'lines', apis: [METADATA], clients: [client] },

@@ -32,7 +32,7 @@ export const kafka4Refuses: Rule = {
         ],
         about: { clients },
         count,
-        first: request.first,
+        first: request.sentAt,
         last: null,
         clientId: request.client.id,
         evidence: requestsLike(request),

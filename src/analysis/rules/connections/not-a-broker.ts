@@ -71,7 +71,7 @@ function controllers(model: Model): Finding[] {
       text: [message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`],
       probableCause: message`the client has that address in its bootstrap.servers`,
       about: { servers: [server] },
-      ...spanOf(requests.map(({ last }) => last)),
+      ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },
       harm: blockedDuring(requests),
     });
@@ -83,6 +83,7 @@ function controllers(model: Model): Finding[] {
  * capture ends first.
  */
 function hasGivenUp(model: Model, request: RequestInfo): boolean {
-  const hasLeft = connectionOf(model, request)?.outcome === 'closed-by-client' || elapsed(request.last, model.capture.end) > TIMEOUT_MILLIS;
-  return hasLeft && elapsed(request.first, request.last) < TIMEOUT_MILLIS;
+  const hasLeft =
+    connectionOf(model, request)?.outcome === 'closed-by-client' || elapsed(request.answeredAt, model.capture.end) > TIMEOUT_MILLIS;
+  return hasLeft && elapsed(request.sentAt, request.answeredAt) < TIMEOUT_MILLIS;
 }

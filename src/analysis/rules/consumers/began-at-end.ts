@@ -50,7 +50,7 @@ export const beganAtEnd: Rule = {
 function skipsRecords(model: Model, start: GroupStart): boolean {
   const { request, partition, end } = start;
   if (end === null || end <= (partition.log?.logStartOffset ?? 0)) return false;
-  const positions = positionsOfConsumer(model, start).filter((each) => isAfter(each.request.first, request.first));
+  const positions = positionsOfConsumer(model, start).filter((each) => isAfter(each.request.sentAt, request.sentAt));
   return (positions[0]?.firstOffset ?? -1) >= end && !positions.some((position) => hasReadBelow(position, end));
 }
 
@@ -72,7 +72,7 @@ function describe(starts: NonEmpty<GroupStart>): Finding {
     ],
     probableCause: message`the consumer has auto.offset.reset=latest`,
     about,
-    ...spanOf(requests.map(({ last }) => last)),
+    ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
     resource: topic,
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: about.clients },
   });
@@ -98,17 +98,17 @@ function shareStartAtEnd(model: Model, share: SharePartition): ShareStart | null
   const { group, topic, partition, firstFetch, lowest, isNew } = share;
   if (firstFetch === null) return null;
   const { request, session } = firstFetch;
-  const sinceCreation = elapsed(model.sharePartitions.creations.get(request.server, group.id)?.first ?? null, request.first);
+  const sinceCreation = elapsed(model.sharePartitions.creations.get(request.server, group.id)?.sentAt ?? null, request.sentAt);
   if (!isNew && !(sinceCreation >= 0 && sinceCreation < FIRST_FETCH_MILLIS)) return null;
-  const reset = groupConfigAt(model, share, RESET_KEY, request.first);
+  const reset = groupConfigAt(model, share, RESET_KEY, request.sentAt);
   if (reset !== null && reset !== 'latest') return null;
   const { log } = partition;
-  const end = log?.highWatermark.at(secondsOf(request.first)) ?? null;
+  const end = log?.highWatermark.at(secondsOf(request.sentAt)) ?? null;
   const offset = lowest?.offset ?? end ?? 0;
   if ((end ?? offset) <= (log?.logStartOffset ?? 0) || offset < (end ?? 0)) return null;
   const hadRecords = (log?.logStartOffset ?? log?.highWatermark.first?.value ?? offset) < offset;
-  const shownBy = lowest?.request ?? session.latest;
-  const hasWaited = elapsed(request.last, shownBy.first) >= SHARE_START_MILLIS;
+  const shownBy = lowest?.request ?? session.lastRequest;
+  const hasWaited = elapsed(request.answeredAt, shownBy.sentAt) >= SHARE_START_MILLIS;
   if (reset === null && !hasWaited && !(hadRecords && lowest !== null)) return null;
   const isExact = lowest !== null && (isNew || offset === end);
   return { request, group, topic, partition, shownBy, offset, isExact, hadRecords, isLatest: reset !== null, isCertain: isNew };

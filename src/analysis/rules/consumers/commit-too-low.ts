@@ -61,7 +61,7 @@ function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding
     about: { groups: [group], topics: [topic] },
     count: signs,
     first: instantAt(committed.first?.time ?? 0),
-    proof: committer.first,
+    proof: committer.sentAt,
     resource: group,
     evidence: { view: 'traffic', rows: 'lag', resource: group, page: group },
     subjects: [group],
@@ -77,7 +77,7 @@ function everCaughtUp(lag: CommittedOffset): boolean {
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
 function endsOneShort(lag: CommittedOffset): boolean {
-  return lag.log?.highWatermark.at(secondsAt(lag.committer?.last)) === (lag.committed.value ?? 0) + 1;
+  return lag.log?.highWatermark.at(secondsAt(lag.committer?.answeredAt)) === (lag.committed.value ?? 0) + 1;
 }
 
 /** Whether the consumer fetched the record at the committed offset and did not seek back to it, and the capture has all its commits. */
@@ -107,6 +107,6 @@ function countLastingCommits(model: Model, lag: CommittedOffset): number {
 function countRereads(model: Model, lag: CommittedOffset): number {
   const { committed, committer } = lag;
   return positionsOfGroup(model, lag).filter(
-    ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.last) < secondsAt(committer?.first),
+    ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(committer?.sentAt),
   ).length;
 }

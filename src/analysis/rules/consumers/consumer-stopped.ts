@@ -8,7 +8,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
-import { aboutResource, type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
+import { aboutResource, type Finding, lastRequestAt, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { fixedDelay, isMuchShorter, lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
@@ -93,7 +93,7 @@ const abandonedFetches = derived((model) => {
   const abandoned = model.connections.unanswered.all().flatMap(({ request, allowedWait: { allowedMillis } }) => {
     const connection = request.apiKey === FETCH ? connectionOf(model, request) : undefined;
     if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(model, request, connection.ended)) return [];
-    const millis = elapsed(request.first, connection.ended);
+    const millis = elapsed(request.sentAt, connection.ended);
     return millis > USUAL_WAIT_MILLIS && millis < allowedMillis && Number.isFinite(allowedMillis) ? { request, millis, allowedMillis } : [];
   });
   return indexed(abandoned, ({ request }) => request.client);
@@ -101,9 +101,9 @@ const abandonedFetches = derived((model) => {
 
 /** A Fetch that the consumer gave up during a stall in which it got no records. */
 function abandonedFetchOf(model: Model, { state, owner, committedOffset, isFetching, from, to }: CommitStall) {
-  const client = (owner?.latest ?? committedOffset.committer)?.client;
+  const client = (owner?.lastRequest ?? committedOffset.committer)?.client;
   const own = client && state === 'present' && !isFetching ? abandonedFetches(model).get(client) : undefined;
-  return own?.find(({ request, millis }) => secondsAt(request.first) + millis / 1000 > from && secondsAt(request.first) < to);
+  return own?.find(({ request, millis }) => secondsAt(request.sentAt) + millis / 1000 > from && secondsAt(request.sentAt) < to);
 }
 
 /**
@@ -122,8 +122,8 @@ function isBetweenRuns(model: Model, stall: CommitStall): boolean {
  * consumer exits long after its last commit.
  */
 function mayBeJob(model: Model, { committedOffset, from }: CommitStall, owner: Member | null, committer: RequestInfo | null): boolean {
-  const goneAt = secondsAt((owner?.latest ?? committer)?.last);
-  const since = Math.max(knownSince(committedOffset) ?? 0, secondsAt(owner?.request.first));
+  const goneAt = secondsAt((owner?.lastRequest ?? committer)?.answeredAt);
+  const since = Math.max(knownSince(committedOffset) ?? 0, secondsAt(owner?.request.sentAt));
   const drainedAt = Math.max(since, committedOffset.committed.roseAboveAt((committedOffset.log?.highWatermark.at(since) ?? 0) - 1) ?? 0);
   const hasJustStarted = owner !== null && membersOf(model, groupOfMember(model, owner))[0]?.isNew === true;
   const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
@@ -154,13 +154,13 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => each.partition));
   const byTopic = indexed(partitions, ({ topic }) => topic);
   const topics = [...byTopic.keys()];
-  const requests = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.latest ?? []);
+  const requests = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.lastRequest ?? []);
   const members = membersConcerned(model, stalls);
   const records = sumOf(stalls, (each) => each.records);
   const proof =
     stall.state === 'resumed'
-      ? (committedOffset.pause?.endedBy.first ?? null)
-      : (latestRequest(requests) ?? committedOffset.committed.seen);
+      ? (committedOffset.pause?.endedBy.sentAt ?? null)
+      : (lastRequestAt(requests) ?? committedOffset.committed.seen);
   const delay = delayOf(stall);
   const abandoned = abandonedFetchOf(model, stall);
   const hasShorter = stalls.some((each) => each.hasShorter || isMuchShorter(each, stall));
@@ -189,7 +189,11 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     ],
     probableCause: abandoned && message`its request timeout is shorter than its maximum fetch wait`,
     doubt: doubtOf(model, stall),
-    about: { groups: [group], topics, clients: [...requests, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
+    about: {
+      groups: [group],
+      topics,
+      clients: [...requests, ...members.map(({ lastRequest }) => lastRequest)].map(({ client }) => client),
+    },
     count: records,
     first: instantAt(from),
     beganBy: instantAt(from + MIN_STALL_SECONDS / 2),
@@ -221,7 +225,7 @@ function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[]
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
   if (committedOffset.committer !== null || state === 'overtaken') return [];
   const committers = new Set((offsetsByGroup(model).get(group) ?? []).map(({ member }) => member));
-  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(model, member.latest, member.request.last, null);
+  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(model, member.lastRequest, member.request.answeredAt, null);
   return membersOf(model, group).filter((member) => member.assignment === null && neverCommits(member));
 }
 
@@ -231,7 +235,7 @@ function whatConsumerDid(
   members: readonly Member[],
 ): Message | null {
   if (state === 'resumed') {
-    const resumedAt = secondsAt(committedOffset.pause?.endedBy.last);
+    const resumedAt = secondsAt(committedOffset.pause?.endedBy.answeredAt);
     if (!isMuchShorter({ from, to }, { from, to: resumedAt })) return message`then the group resumed`;
     return message`the group resumed at an unknown time within the next ${say.duration((resumedAt - to) * 1000)}`;
   }
@@ -244,11 +248,13 @@ function whatConsumerDid(
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
   if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;
   if (owner === null) return message`the last commit came from ${who}`;
-  if (owner.isNew && secondsAt(owner.request.first) > from) return message`${memberName(model, owner)} joined the group during that time`;
+  if (owner.isNew && secondsAt(owner.request.sentAt) > from) return message`${memberName(model, owner)} joined the group during that time`;
   const hasStayed = members.every((member) => isMemberThroughout(member, from, to));
   return hasStayed ? message`${who} stayed in the group${isFetching ? ' and was still fetching' : ''}` : null;
 }
 
-function isMemberThroughout({ isNew, request, latest, end, sessionTimeoutMillis }: Member, from: number, to: number): boolean {
-  return end === null && !(isNew && secondsAt(request.first) > from) && to - secondsAt(latest.last) <= sessionTimeoutMillis / 1000;
+function isMemberThroughout({ isNew, request, lastRequest, end, sessionTimeoutMillis }: Member, from: number, to: number): boolean {
+  return (
+    end === null && !(isNew && secondsAt(request.sentAt) > from) && to - secondsAt(lastRequest.answeredAt) <= sessionTimeoutMillis / 1000
+  );
 }

@@ -86,7 +86,7 @@ function* seekingBack(model: Model): Generator<Stuck> {
     const { position, offset } = same.at(-1) ?? same[0];
     const { first, last } = spanOf(same);
     const pause = longestPause({ first, last, count });
-    const isOwn = (other: FetchPosition) => other === position || isAfter(other.request.first, last);
+    const isOwn = (other: FetchPosition) => other === position || isAfter(other.request.sentAt, last);
     const hasReadOn = positionsOfConsumer(model, position).some(
       (other) => isOwn(other) && elapsed(last, other.behind?.seen ?? null) > pause,
     );
@@ -134,16 +134,17 @@ function* restarting(model: Model): Generator<Stuck> {
   const repeated = [...indexed(served, ({ topic }) => topic).values()]
     .flatMap((same) => (same.length < MIN_STARTS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
     .filter(({ length }) => length >= MIN_STARTS);
-  const lagOf = (position: FetchPosition) => committedAt(lagsOfConsumer(model, position), position.firstOffset, position.request.last);
+  const lagOf = (position: FetchPosition) =>
+    committedAt(lagsOfConsumer(model, position), position.firstOffset, position.request.answeredAt);
   for (const [lag, same] of repeated.flatMap((alike) => [...indexed(alike, lagOf)])) {
     if (lag === undefined) continue;
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
-    const span = spanOf(same.map(({ request }) => request.last));
+    const span = spanOf(same.map(({ request }) => request.answeredAt));
     if (same.length < MIN_STARTS || (same.length < MIN_READS && !hasOthersAdvanced(model, lag, span))) continue;
     // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
-      lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).request.last);
+      lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.sentAt, (same[1] ?? position).request.answeredAt);
     if (position.deliveredTo - nextRecord(lag.log?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
     yield { offset, count: same.length, ...span, position, group: lag.group, isRestart: true, isOver: lag.committed.value !== offset };
   }

@@ -37,7 +37,7 @@ export const deliveryLimitReached: Rule = {
   *find(model) {
     const all = sharePartitionsOf(model)
       .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(model, share, acquisition) ?? []))
-      .sort((one, other) => compareTimes(one.acquisition.request.first, other.acquisition.request.first));
+      .sort((one, other) => compareTimes(one.acquisition.request.sentAt, other.acquisition.request.sentAt));
     for (const same of grouped(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
       yield describe(same);
   },
@@ -56,16 +56,16 @@ interface Discarded {
 const deliveriesByGroup = derived((model) => indexed(shareDeliveriesIn(model), ({ group }) => group));
 
 function atLimit(model: Model, share: SharePartition, acquisition: Acquisition): Discarded | null {
-  const { deliveryCount, isArchived, session, latest } = acquisition;
+  const { deliveryCount, isArchived, session, lastRequest } = acquisition;
   const outcome = outcomeOf(acquisition);
   if (deliveryCount < MIN_DELIVERY_LIMIT || (outcome === 'acquired' && !isArchived)) return null;
-  const limit = groupConfigAt(model, share, LIMIT_KEY, latest.first);
+  const limit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
   if (limit !== null) return deliveryCount >= Number(limit) ? { share, acquisition, outcome, knownFrom: 'config' } : null;
   const isAtDefault = deliveryCount === defaultLimit(model, acquisition);
   // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
   if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, acquisition, outcome, knownFrom: 'archived' } : null;
-  const releasedAt = outcome === 'closed' ? session.knownUntil : secondsOf(latest.last);
-  const fetchedAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.latest.first));
+  const releasedAt = outcome === 'closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
+  const fetchedAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
   if (!isAtDefault || !(fetchedAt - releasedAt >= REDELIVERY_SECONDS)) return null;
   const highest = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
   return highest === deliveryCount ? { share, acquisition, outcome, knownFrom: 'default' } : null;
@@ -75,13 +75,13 @@ function atLimit(model: Model, share: SharePartition, acquisition: Acquisition):
 function outcomeOf(acquisition: Acquisition): Discarded['outcome'] {
   const { state, session } = acquisition;
   if (state !== 'acquired') return state;
-  if (hasExpired(acquisition, session.latest)) return 'expired';
+  if (hasExpired(acquisition, session.lastRequest)) return 'expired';
   return session.isClosed ? 'closed' : state;
 }
 
-function defaultLimit({ configs }: Model, { request: { server, first } }: Acquisition): number {
+function defaultLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
   const broker = configs.ofBrokerAt(server);
-  return Number((broker && configs.valueAt(broker, `group.${LIMIT_KEY}`, first, server))?.value ?? DEFAULT_LIMIT);
+  return Number((broker && configs.valueAt(broker, `group.${LIMIT_KEY}`, sentAt, server))?.value ?? DEFAULT_LIMIT);
 }
 
 function describe(all: NonEmpty<Discarded>): Finding {
@@ -92,7 +92,7 @@ function describe(all: NonEmpty<Discarded>): Finding {
   const counts = unique(all, ({ acquisition }) => acquisition.deliveryCount);
   const times = counts.length === 1 ? say.times(first.acquisition.deliveryCount) : message`up to ${say.times(Math.max(...counts))}`;
   const expired = all.filter(({ outcome }) => outcome === 'expired');
-  const requests = all.flatMap(({ acquisition }) => [acquisition.request, acquisition.latest]);
+  const requests = all.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
   return findingFrom(requests, {
     title: message`${say.counted(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [

@@ -95,17 +95,17 @@ function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
   const middle = maxOf(stops, ({ from, to }) => (from + to) / 2);
   return (
     written >= sumOf(stops, ({ records }) => records) &&
-    flows.some((flow) => flow.role === 'consumer' && flow.topic !== topic && secondsAt(flow.request.last) > middle)
+    flows.some((flow) => flow.role === 'consumer' && flow.topic !== topic && secondsAt(flow.request.answeredAt) > middle)
   );
 }
 
 const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ request }) => request.endpoint));
 
 /** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
-function awaitsResponse(model: Model, { request: { endpoint, server, first } }: FetchPosition, time: number): boolean {
+function awaitsResponse(model: Model, { request: { endpoint, server, sentAt } }: FetchPosition, time: number): boolean {
   return (unansweredByEndpoint(model).get(endpoint) ?? []).some(
     ({ request }) =>
-      request.apiKey === FETCH && request.server === server && isAfter(request.first, first) && secondsAt(request.first) < time,
+      request.apiKey === FETCH && request.server === server && isAfter(request.sentAt, sentAt) && secondsAt(request.sentAt) < time,
   );
 }
 

@@ -10,7 +10,7 @@ import { committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import { countClients } from '../../findings/harm.ts';
-import { aboutResource, type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, lastRequestAt, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { waitsByCause } from '../../inference/brokers/outages.ts';
 import { lagsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
@@ -145,7 +145,7 @@ function* byCommits(model: Model): Generator<TopicLag> {
   )) {
     const [request, ...others] = same.flatMap(({ committer }) => committer ?? []);
     const partitions = same.map((lag) => {
-      const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
+      const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.answeredAt) : 0];
       const since = knownSince(lag) ?? 0;
       const known = times.filter((time, index) => time >= since && time > (times[index - 1] ?? 0));
       const at = (time: number) => lagAt(lag, time);
@@ -167,7 +167,9 @@ function* byFetches(model: Model): Generator<TopicLag> {
     ({ request }) => request.client.serial,
   );
   for (const same of [...byClientId].flatMap(byProcess)) {
-    const { first, last } = spanOf(same.map(({ request, behind }) => ({ first: request.first, last: behind?.seen ?? request.last })));
+    const { first, last } = spanOf(
+      same.map(({ request, behind }) => ({ first: request.sentAt, last: behind?.seen ?? request.answeredAt })),
+    );
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfConsumer(model, position).some(({ commits }) => commits > 0))) continue;
     // A consumer has another position in a partition after each change of its leader.
@@ -195,14 +197,14 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
 
 /** The lag at each response with records. It was 0 before, if the first response had none. */
 function lagAtFetches({ request, behind }: FetchPosition): Point[] {
-  const [points, time] = [behind?.points() ?? [], secondsOf(request.last)];
+  const [points, time] = [behind?.points() ?? [], secondsOf(request.answeredAt)];
   return time < (points[0]?.time ?? time) ? [{ time, value: 0 }, ...points] : points;
 }
 
 /** Splits positions by process. Connections that read the same partition at the same time are processes that share a client id. */
 function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[] {
   const overlap = (same: readonly FetchPosition[]) =>
-    same.some(({ behind }, at) => elapsed(same[at + 1]?.request.first ?? null, behind?.seen ?? null) > 0);
+    same.some(({ behind }, at) => elapsed(same[at + 1]?.request.sentAt ?? null, behind?.seen ?? null) > 0);
   return grouped(positions, ({ partition }) => partition).some(overlap)
     ? grouped(positions, ({ request }) => request.endpoint)
     : [positions];
@@ -230,7 +232,7 @@ const slowPolls = derived((model) =>
 function delayBehind(model: Model, requests: readonly RequestInfo[], { from, peak, produced }: Growth): number | null {
   const recent = [...new Set(requests.map(({ client }) => client))]
     .flatMap((client) => slowPolls(model).get(client) ?? [])
-    .filter(({ request }) => Math.abs(secondsOf(request.last) - peak.time) * 1000 <= RECOVERY_MILLIS);
+    .filter(({ request }) => Math.abs(secondsOf(request.answeredAt) - peak.time) * 1000 <= RECOVERY_MILLIS);
   const millis = maxOf(recent, (wait) => wait.millis);
   const growthMillis = ((peak.value - from.value) / produced) * (peak.time - from.time) * 1000;
   return growthMillis <= BUFFERED_POLLS * millis ? millis : null;
@@ -271,7 +273,7 @@ function describe(model: Model, { requests, topic, group }: TopicLag, growth: Gr
     first: instantAt(from.time),
     last: instantAt((end ?? latest).time),
     ...(group === null ? { ...sentBy(request), ...aboutResource(topic) } : aboutResource(group)),
-    proof: latestRequest(requests),
+    proof: lastRequestAt(requests),
     evidence:
       group === null
         ? { view: 'lines', apis: [FETCH], clients }

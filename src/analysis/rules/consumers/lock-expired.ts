@@ -32,7 +32,7 @@ export const lockExpired: Rule = {
   *find(model) {
     const all = sharePartitionsOf(model)
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
-      .sort((one, other) => compareTimes(one.first.request.first, other.first.request.first));
+      .sort((one, other) => compareTimes(one.first.request.sentAt, other.first.request.sentAt));
     const lateErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = indexed(lateErrors, ({ topic }) => topic);
     for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial]))
@@ -54,7 +54,7 @@ function describe(
   const refused = sumOf(expiries, (each) => each.refused);
   const upTo = expiries.some(({ hasRepeats }) => hasRepeats) ? 'up to ' : '';
   const { refusedRenewal } = first;
-  const mayRenew = refusedRenewal && groupConfigAt(model, share, RENEW_KEY, refusedRenewal.first);
+  const mayRenew = refusedRenewal && groupConfigAt(model, share, RENEW_KEY, refusedRenewal.sentAt);
   const isDisabled = message`${say.configKey(RENEW_KEY)} is false for the group`;
   const ownErrors = errors.filter(({ request }) => (refused > 0 || refusedRenewal !== null) && clients.includes(request.client));
   return findingFrom(requests, {
@@ -69,7 +69,7 @@ function describe(
     probableCause: refusedRenewal && mayRenew === null && isDisabled,
     about: { groups: [group], topics: [topic], configKeys: refusedRenewal ? [LOCK_KEY, RENEW_KEY] : [LOCK_KEY] },
     count: records,
-    last: spanOf(expiries.map(({ latest }) => latest)).last,
+    last: spanOf(expiries.map(({ lastRequest }) => lastRequest)).last,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
     harm: { kind: 'failed', count: records },

@@ -54,15 +54,15 @@ function jumpOf(model: Model, position: FetchPosition): Jump | null {
   const { reset, topic, partition, group } = position;
   if (reset === null) return null;
   const { request, from } = reset;
-  const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.request.first, request.last);
+  const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.request.sentAt, request.answeredAt);
   const to = reset.to >= 0 ? reset.to : (positionsOfConsumer(model, position).find(isNext)?.firstOffset ?? -1);
   const { log } = partition;
   const logStart = reset.logStart >= 0 ? reset.logStart : (log?.logStartOffset ?? -1);
-  const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(request.last)) ?? -1);
+  const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(request.answeredAt)) ?? -1);
   if (to < 0 ? isInLog : to === from) return null;
-  const logEnd = log?.highWatermark.at(secondsOf(request.last)) ?? log?.highWatermark.first?.value ?? -1;
+  const logEnd = log?.highWatermark.at(secondsOf(request.answeredAt)) ?? log?.highWatermark.first?.value ?? -1;
   // A high watermark from long before proves nothing, because the log may have grown since.
-  const isEndKnown = elapsed(log?.highWatermark.seen ?? null, request.first) < PROPAGATION_MILLIS;
+  const isEndKnown = elapsed(log?.highWatermark.seen ?? null, request.sentAt) < PROPAGATION_MILLIS;
   const unmoved = isEndKnown && from > Math.max(logEnd, logStart) ? 'beyond' : 'unknown';
   return { ...reset, topic, partition, group, to, logStart, logEnd, kind: from < 0 || to < 0 ? unmoved : to > from ? 'forward' : 'back' };
 }
@@ -82,7 +82,7 @@ function describe(jumps: NonEmpty<Jump>): Finding {
     text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
     probableCause: jumps.every(isToEnd) && message`the consumer has auto.offset.reset=latest`,
     about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
-    ...spanOf(jumps.flatMap((each) => [each.request.last, each.last])),
+    ...spanOf(jumps.flatMap((each) => [each.request.answeredAt, each.last])),
     resource: topic,
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [request.client] },
     harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },

@@ -84,8 +84,8 @@ function writerAt(model: Model, { partition, request }: FetchPosition, offset: n
 
 /** Null if the writers seem to have stopped, but the capture would not show their requests. */
 function haveStoppedWriting(model: Model, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
-  if (!writers.every(({ request }) => elapsed(request.last, until.last) >= MIN_MILLIS)) return false;
-  return writers.length > 0 && writers.every(({ request }) => wouldShow(model, request, request.last, until.last)) ? true : null;
+  if (!writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= MIN_MILLIS)) return false;
+  return writers.length > 0 && writers.every(({ request }) => wouldShow(model, request, request.answeredAt, until.last)) ? true : null;
 }
 
 /** Whether another transaction in the partition took about as long, so that this duration is normal. */
@@ -138,7 +138,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
     last: wait.until.last,
     ...(owner ? sentBy(owner.request) : { server: position.request.server }),
     ...aboutResource(topic),
-    proof: owner && !isAfter(owner.request.first, wait.first) ? owner.request.first : null,
+    proof: owner && !isAfter(owner.request.sentAt, wait.first) ? owner.request.sentAt : null,
     evidence: { view: 'lines', apis: owner ? apiKeysOf('Produce', 'EndTxn') : [FETCH], clients: [(owner ?? position).request.client] },
     harm: harmOf(same),
     subjects: [...clients, ...groups],

@@ -90,8 +90,8 @@ function blockedByStatus(model: Model, membership: Membership): Finding | null {
   const { name, detail, since } = status;
   const { cause, action } = blockingStatuses.get(name) as Explanation;
   const blocked = members.filter((member) => blockingStatus(member)?.name === name);
-  const clients = unique(blocked, ({ latest }) => latest.client);
-  const { first, last } = spanOf([since.last, ...blocked.map(({ latest }) => latest.last)]);
+  const clients = unique(blocked, ({ lastRequest }) => lastRequest.client);
+  const { first, last } = spanOf([since.answeredAt, ...blocked.map(({ lastRequest }) => lastRequest.answeredAt)]);
   const millis = elapsed(first, last);
   const hasRecovered = members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
   const unknownTopics = clients.flatMap((client) => failuresByClient(model).get(client) ?? []).filter(({ code }) => code === UNKNOWN_TOPIC);
@@ -108,7 +108,7 @@ function blockedByStatus(model: Model, membership: Membership): Finding | null {
     first,
     last,
     ...sentBy(since),
-    ...groupFields(membership, since.first),
+    ...groupFields(membership, since.sentAt),
     harm: hasRecovered || millis < LASTING_MILLIS ? null : { kind: 'blocked', clients: blocked.length, millis },
     subjects: [group, ...unknownTopics],
   };
@@ -119,19 +119,22 @@ function idleMembers(model: Model, membership: Membership): Finding | null {
   const topics = [...(topicsByGroup(model).get(group) ?? [])];
   const members = membership.members.filter(({ generation }) => generation > 0);
   const empty = members.filter(
-    ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(model, latest, assignment.since, latest.last),
+    ({ assignment, lastRequest }) =>
+      assignment?.partitions === 0 && wouldShow(model, lastRequest, assignment.since, lastRequest.answeredAt),
   );
   const since = empty.at(-1)?.assignment?.since;
   const pattern = empty.map((member) => model.groups.participants.of(member)?.pattern).find(Boolean);
   if (since === undefined || (topics.length === 0 && pattern === undefined)) return null;
   // The capture shows only those matches of a pattern that were assigned.
   const partitionCount = pattern === undefined ? sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN) : Number.NaN;
-  const memberCount = members.filter(({ request, latest }) => !isAfter(request.first, since) && isAfter(latest.last, since)).length;
+  const memberCount = members.filter(
+    ({ request, lastRequest }) => !isAfter(request.sentAt, since) && isAfter(lastRequest.answeredAt, since),
+  ).length;
   const allowedMillis = memberCount > partitionCount ? 0 : HANDOVER_MILLIS;
-  const idle = empty.filter(({ assignment, latest }) => elapsed(assignment?.since ?? null, latest.last) > allowedMillis);
+  const idle = empty.filter(({ assignment, lastRequest }) => elapsed(assignment?.since ?? null, lastRequest.answeredAt) > allowedMillis);
   const [member] = idle;
   if (member === undefined) return null;
-  const who = idle.length === 1 ? say.client(member.latest.client) : say.counted(idle.length, 'member');
+  const who = idle.length === 1 ? say.client(member.lastRequest.client) : say.counted(idle.length, 'member');
   const when = idle.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
   return {
     title: message`${say.group(group)} ${idle.every((each) => isGone(model, each)) ? 'had' : 'has'} no partition for ${who}`,
@@ -141,13 +144,13 @@ function idleMembers(model: Model, membership: Membership): Finding | null {
         ? message`the capture shows ${memberCount} members for ${say.counted(partitionCount, 'partition')} of ${say.topics(topics)}`
         : message`the group subscribes to ${pattern === undefined ? say.topics(topics) : message`the pattern ${say.quoted(pattern)}`}`,
     ],
-    about: { groups: [group], topics, clients: idle.map(({ latest }) => latest.client) },
+    about: { groups: [group], topics, clients: idle.map(({ lastRequest }) => lastRequest.client) },
     count: idle.length,
     first: member.assignment?.since ?? null,
-    last: member.latest.last,
+    last: member.lastRequest.answeredAt,
     ...sentBy(member.request),
     // The JoinGroup has the subscription that led to the assignment.
     ...groupFields(membership),
-    evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.first, page: group },
+    evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.sentAt, page: group },
   };
 }

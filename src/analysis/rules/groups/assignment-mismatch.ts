@@ -39,10 +39,10 @@ export const assignmentMismatch: Rule = {
   *find(model) {
     const latestRebalances = new Map(rebalancesOf(model).map((rebalance) => [rebalance.group, rebalance]));
     for (const membership of memberships(model).values()) {
-      const { group, members, latest } = membership;
+      const { group, members, lastRequest } = membership;
       const rebalance = latestRebalances.get(group);
       if (!rebalance?.isClassic || members.some(({ generation }) => generation > (rebalance.generation ?? 0))) continue;
-      const millis = elapsed(rebalance.last, latest.last);
+      const millis = elapsed(rebalance.last, lastRequest.answeredAt);
       if (millis < LASTING_MILLIS) continue;
       const wrong = rebalance.participants.flatMap((each) => wrongAssignmentOf(model, rebalance, each) ?? []);
       const unassigned = unassignedTopics(model, rebalance);
@@ -57,12 +57,12 @@ export const assignmentMismatch: Rule = {
         about: {
           groups: [group],
           topics: [...wrong.flatMap(({ subscribed, topic }) => [topic, ...subscribed]), ...unassigned],
-          clients: wrong.flatMap(({ participant }) => participant.member?.latest.client ?? []),
+          clients: wrong.flatMap(({ participant }) => participant.member?.lastRequest.client ?? []),
         },
         count: wrong.length + unassigned.length,
         first: rebalance.first,
-        last: latest.last,
-        proof: rebalance.leader?.sync?.first ?? null,
+        last: lastRequest.answeredAt,
+        proof: rebalance.leader?.sync?.sentAt ?? null,
         ...groupFields(membership),
         evidence: { view: 'trace', resource: group, page: group },
         harm: { kind: 'blocked', clients: wrong.length, millis },

@@ -46,7 +46,7 @@ export const clientsFenced: Rule = {
         ],
         about: { groups: group ? [group] : [], clients, errors },
         count,
-        ...spanOf(fencings.flatMap((each) => [each.request.last, each.last])),
+        ...spanOf(fencings.flatMap((each) => [each.request.answeredAt, each.last])),
         ...sentBy(request),
         evidence: { view: 'trace', clients, resource: group ?? undefined, since: errorCode === UNRELEASED_INSTANCE_ID ? null : takenAt },
         harm: { kind: 'failed', count },
@@ -65,7 +65,7 @@ function describeRepeats(repeats: NonEmpty<RepeatedCommit>): Finding {
   const clients = unique(requests, ({ client }) => client);
   const errors = unique(repeats, ({ errorCode }) => errorCode);
   const others = unique(repeats, (each) => each.transaction).length - 1;
-  const ago = say.duration(elapsed(transaction.ended, request.first));
+  const ago = say.duration(elapsed(transaction.ended, request.sentAt));
   return findingFrom(requests, {
     title: message`${say.counted(repeats.length, 'repeated commit')} got ${say.listed(errors.map(say.error))}, but the records were already committed`,
     text: [

@@ -60,8 +60,8 @@ interface Changes {
 function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): Changes {
   const isInTime = (member: Member, at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > member.sessionTimeoutMillis);
   return {
-    joined: members.filter(({ isNew, generation, request }) => isNew && generation > 0 && !isAfter(request.first, last)),
-    gone: members.filter((member) => isGone(model, member) && isInTime(member, endOf(member).first)),
+    joined: members.filter(({ isNew, generation, request }) => isNew && generation > 0 && !isAfter(request.sentAt, last)),
+    gone: members.filter((member) => isGone(model, member) && isInTime(member, endOf(member).sentAt)),
   };
 }
 
@@ -84,9 +84,9 @@ function replacementText({ joined, gone }: Changes, rebalances: CountedSpan): Me
   const added = joined.filter((member) => !old.has(member));
   if (Math.min(gone.length, added.length) < MIN_REPLACED || Math.abs(gone.length - added.length) > 1 || !gone.every(hasLeft)) return null;
   if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return null;
-  const [joins, leaves] = [spanOf(added.map(({ request }) => request.first)), spanOf(gone.map((member) => endOf(member).first))];
+  const [joins, leaves] = [spanOf(added.map(({ request }) => request.sentAt)), spanOf(gone.map((member) => endOf(member).sentAt))];
   const isInTurn = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
-  const hasNewOneLeft = gone.some(({ isNew, request }) => isNew && isAfter(request.first, leaves.first));
+  const hasNewOneLeft = gone.some(({ isNew, request }) => isNew && isAfter(request.sentAt, leaves.first));
   // A consumer that polls too late leaves and joins again, on the connection that it already has.
   const endpoints = new Set(gone.map((member) => endOf(member).endpoint));
   if (!isInTurn || hasNewOneLeft || added.some(({ request }) => endpoints.has(request.endpoint))) return null;

@@ -77,7 +77,7 @@ function describeLoops(model: Model, membership: Membership, loops: readonly Loo
   const clients = rejoins.map(({ after }) => after.request.client);
   const millis = elapsed(rebalances.first, rebalances.last);
   const effect = rebalanced(group, rebalances);
-  const since = spanOf([rebalances.first, ...rejoins.map(({ before }) => endOf(before).first)]).first;
+  const since = spanOf([rebalances.first, ...rejoins.map(({ before }) => endOf(before).sentAt)]).first;
   const { text: reasons, probableCause } = causeOf(loops[0].rejoins);
   return {
     title: message`${effect} as ${loops.length === 1 ? 'a consumer' : 'consumers'} kept rejoining`,
@@ -98,17 +98,17 @@ function describeLoops(model: Model, membership: Membership, loops: readonly Loo
 
 /** The rebalances from the start of the first membership until the last one was admitted. Others have another cause. */
 function rebalancesDuring({ rebalancedAt }: Membership, rejoins: readonly Rejoin[]): CountedSpan | null {
-  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.first, last: after.request.first })));
+  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.sentAt, last: after.request.sentAt })));
   const admitted = rebalancedAt.find((at) => !isAfter(last, at)) ?? last;
   return countedSpan(rebalancedAt.filter((at) => !isAfter(first, at) && !isAfter(at, admitted)));
 }
 
 /** The time until the next rebalance, until a member was gone, or else until the group's last request. */
-function stableMillisAfter(model: Model, { members, participants, rebalancedAt, latest }: Membership, at: PacketPosition): number {
-  const pending = participants.flatMap(({ generation, request }) => (generation === PENDING ? request.first : []));
-  const gone = members.flatMap((member) => (isGone(model, member) ? endOf(member).first : []));
-  const until = spanOf([...[...rebalancedAt, ...pending, ...gone].filter((each) => isAfter(each, at)), latest.last]).first;
-  return wouldShow(model, { server: latest.server }, at, until) ? elapsed(at, until) : 0;
+function stableMillisAfter(model: Model, { members, participants, rebalancedAt, lastRequest }: Membership, at: PacketPosition): number {
+  const pending = participants.flatMap(({ generation, request }) => (generation === PENDING ? request.sentAt : []));
+  const gone = members.flatMap((member) => (isGone(model, member) ? endOf(member).sentAt : []));
+  const until = spanOf([...[...rebalancedAt, ...pending, ...gone].filter((each) => isAfter(each, at)), lastRequest.answeredAt]).first;
+  return wouldShow(model, { server: lastRequest.server }, at, until) ? elapsed(at, until) : 0;
 }
 
 /** Only a member that sent LeaveGroup, or the heartbeat that replaces it, has left. */

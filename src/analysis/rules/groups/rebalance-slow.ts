@@ -101,13 +101,13 @@ function waitForLeader(model: Model, rebalance: Rebalance): Wait | null {
   const { member, join, sync } = leader;
   const wait = { rebalance, members: [member] };
   if (unsynced.includes(member)) {
-    const { members, latest } = memberships(model).get(group) as Membership;
+    const { members, lastRequest } = memberships(model).get(group) as Membership;
     const isUnanswered = participants.some(({ sync }) => sync && wasLeftWaiting(sync.responseState));
     const isStillWaiting = isUnanswered && members.every((each) => each.generation <= (generation ?? 0));
-    return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinedAt, isStillWaiting ? latest.last : last) };
+    return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinedAt, isStillWaiting ? lastRequest.answeredAt : last) };
   }
   if (join === undefined || sync === undefined) return null;
-  const [toAssign, toRespond] = [elapsed(join.last, sync.first), elapsed(sync.first, syncedAt)];
+  const [toAssign, toRespond] = [elapsed(join.answeredAt, sync.sentAt), elapsed(sync.sentAt, syncedAt)];
   if (toRespond > toAssign)
     return { ...wait, reason: wasLeftWaiting(sync.responseState) ? 'sync-unanswered' : 'sync-answered-late', millis: toRespond };
   return { ...wait, reason: 'leader-slow', millis: toAssign };
@@ -115,9 +115,9 @@ function waitForLeader(model: Model, rebalance: Rebalance): Wait | null {
 
 /** The time from the last sign of a member until the others went on without it. */
 function waitForExpiry(model: Model, { member, rebalance, partitions }: Expiry): Wait {
-  const { ended, outcome } = connectionOf(model, member.latest) ?? {};
+  const { ended, outcome } = connectionOf(model, member.lastRequest) ?? {};
   const hasClosed = ended && outcome === 'closed-by-client' && isAfter(rebalance.first, ended);
-  const since = hasClosed ? ended : member.latest.last;
+  const since = hasClosed ? ended : member.lastRequest.answeredAt;
   const reason = hasClosed ? 'member-disconnected' : 'member-silent';
   return { rebalance, reason, members: [member], millis: elapsed(since, rebalance.first), since, partitions };
 }
@@ -136,7 +136,7 @@ function waitForMembers(model: Model, rebalance: Rebalance): Wait | null {
     return { ...wait, reason: 'static-member-gone', members: retained, partitions };
   }
   if (late.length > 0) return { ...wait, reason: 'rejoined-late', members: late };
-  const alive = absent.filter(({ latest }) => isAfter(latest.first, first));
+  const alive = absent.filter(({ lastRequest }) => isAfter(lastRequest.sentAt, first));
   if (alive.length > 0) return { ...wait, reason: 'alive-without-rejoin', members: alive };
   return absent.length > 0 ? { ...wait, reason: 'gone-without-leave', members: absent } : null;
 }
@@ -145,9 +145,9 @@ function waitForMembers(model: Model, rebalance: Rebalance): Wait | null {
 function waitForCoordinator(model: Model, rebalance: Rebalance): Wait | null {
   const { server, first, joinedAt, isClassic, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
-  if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(model, join, join.first, joinedAt))) return null;
+  if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(model, join, join.sentAt, joinedAt))) return null;
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
-  const wait = { rebalance, members: [], millis: elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt) };
+  const wait = { rebalance, members: [], millis: elapsed(spanOf(joins.map((join) => join.sentAt)).last, joinedAt) };
   if (!participants.some(({ isNew }) => isNew === false)) return { ...wait, reason: 'only-new-members' };
   // A capture at the coordinator lacks only the members that fell silent before it began.
   const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
@@ -175,7 +175,7 @@ function describe(model: Model, waits: NonEmpty<Wait>): Finding {
   const { title, text, probableCause } = wordsFor(model, wait, effect);
   const configKeys = reason === 'only-new-members' ? [INITIAL_DELAY] : [];
   // A member that is gone sent its last request before the rebalance began.
-  const lastRequests = [...absent, ...(since ? members : [])].map(({ latest }) => latest.first);
+  const lastSendTimes = [...absent, ...(since ? members : [])].map(({ lastRequest }) => lastRequest.sentAt);
   return {
     title,
     text: [...text, waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
@@ -183,16 +183,16 @@ function describe(model: Model, waits: NonEmpty<Wait>): Finding {
     about: {
       groups: [group],
       topics: unique(partitions, ({ topic }) => topic),
-      clients: members.map(({ latest }) => latest.client),
+      clients: members.map(({ lastRequest }) => lastRequest.client),
       configKeys,
     },
     showValuesOf: configKeys,
     count: waits.length,
     first: since ?? first,
     last,
-    ...groupFields(membership, spanOf([first, ...lastRequests]).first),
+    ...groupFields(membership, spanOf([first, ...lastSendTimes]).first),
     harm: millis >= RESTART_SECONDS * 1000 ? harm : null,
-    subjects: [group, membership.latest.server, ...[...late, ...absent, ...members].map(({ latest }) => latest.client)],
+    subjects: [group, membership.lastRequest.server, ...[...late, ...absent, ...members].map(({ lastRequest }) => lastRequest.client)],
   };
 }
 

@@ -54,7 +54,7 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
   if (mayBeSticky && bytes <= STICKY_BYTES) return null;
   const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
   const seenPartitions = Math.max(used, countLedBy(topic, captured));
-  const span = spanOf(flows.flatMap(({ first, request }) => [first, request.last]));
+  const span = spanOf(flows.flatMap(({ first, request }) => [first, request.answeredAt]));
   if (seenPartitions < 2 || !(elapsed(span.first, span.last) >= MIN_SECONDS * 1000)) return null;
 
   // A producer that sent more records than all other partitions received must have written to the hot one.

@@ -56,7 +56,7 @@ export const producerBacklog: Rule = {
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),
         last: instantAt((end ?? latest).time),
-        proof: request.first,
+        proof: request.sentAt,
         evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
         harm: end || growth < TIMEOUT_MILLIS ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
         subjects: [...clients, ...unique(requests, ({ server }) => server)],

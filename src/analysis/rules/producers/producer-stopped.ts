@@ -32,12 +32,12 @@ export const producerStopped: Rule = {
       const [{ failure, topic }] = group;
       const millis = group.reduce((shortest, each) => Math.min(shortest, each.millis), Number.POSITIVE_INFINITY);
       const pause = maxOf(group, (each) => each.pause);
-      const requests = group.map((each) => each.failure.latest);
+      const requests = group.map((each) => each.failure.lastRequest);
       const clients = unique(requests, ({ client }) => client);
       const topics = unique(group, (each) => each.topic);
       const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
       yield findingFrom(requests, {
-        title: message`${say.client(failure.latest.client)} stopped producing after ${say.error(failure.code)}`,
+        title: message`${say.client(failure.lastRequest.client)} stopped producing after ${say.error(failure.code)}`,
         text: [
           message`${effect} after ${say.error(failure.code)}`,
           message`the last ${say.duration(millis)} of the capture show no further write`,
@@ -67,13 +67,13 @@ function* silencesAfterErrors(model: Model) {
   const newest = new Map<string, Flow>();
   for (const flow of flows) newest.set(`${flow.request.client.host} ${flow.topic.serial}`, flow);
   for (const failure of failures) {
-    const { latest, last, topic } = failure;
+    const { lastRequest, last, topic } = failure;
     if (topic === null) continue;
-    const flow = byRequest.get(latest)?.find((each) => each.topic === topic);
-    if (flow === undefined || isAfter((newest.get(`${latest.client.host} ${topic.serial}`) ?? flow).first, last)) continue;
+    const flow = byRequest.get(lastRequest)?.find((each) => each.topic === topic);
+    if (flow === undefined || isAfter((newest.get(`${lastRequest.client.host} ${topic.serial}`) ?? flow).first, last)) continue;
     const [millis, pause] = [elapsed(last, model.capture.end), longestPause(flow)];
     const isSilent = pause !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pause);
-    if (isSilent && wouldShow(model, { server: latest.server }, last, null)) yield { failure, topic, millis, pause };
+    if (isSilent && wouldShow(model, { server: lastRequest.server }, last, null)) yield { failure, topic, millis, pause };
   }
 }
 

@@ -23,13 +23,13 @@ export const recordsDuplicated: Rule = {
       const [{ original, retry, isProven }] = group;
       const { request, errorCode } = original;
       const topics = unique(group, (each) => each.retry.topic);
-      const requests = group.flatMap((each) => [each.original.request, each.latest]);
+      const requests = group.flatMap((each) => [each.original.request, each.lastRequest]);
       const clients = requests.map(({ client }) => client);
       const records = sumOf(group, (each) => each.records);
       const distinct = sumOf(group, (each) => each.distinctRecords);
       const batches = sumOf(group, (each) => each.batches);
       const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(distinct, 'record')} ${distinct < records ? 'more than once' : 'twice'} to ${say.topics(topics)}`;
-      const after = errorCode ? say.error(errorCode) : say.duration(elapsed(request.first, retry.request.first));
+      const after = errorCode ? say.error(errorCode) : say.duration(elapsed(request.sentAt, retry.request.sentAt));
       const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
       const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);
       yield findingFrom(requests, {

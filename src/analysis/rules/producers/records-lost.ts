@@ -61,7 +61,8 @@ function describe(model: Model, losses: NonEmpty<Loss>): Finding {
 function forcedElection(model: Model, losses: readonly Loss[]) {
   for (const { partition, leadership, proof } of losses) {
     const election = operationsOnTopic(model, partition.topic, 'unclean-election').find(
-      ({ request }) => elapsed(leadership.last.first, request.last) > 0 && elapsed(proof.last, request.first) < PROPAGATION_MILLIS,
+      ({ request }) =>
+        elapsed(leadership.lastRequest.sentAt, request.answeredAt) > 0 && elapsed(proof.answeredAt, request.sentAt) < PROPAGATION_MILLIS,
     );
     if (election !== undefined) return { request: election.request, topic: partition.topic };
   }

@@ -38,7 +38,7 @@ export const timestampsSkewed: Rule = {
       const unit = unitOf(first);
       const records = sumOf(group, (each) => each.records);
       const topics = unique(group, (each) => each.topic);
-      const requests = group.flatMap((each) => [each.request, each.latest]);
+      const requests = group.flatMap((each) => [each.request, each.lastRequest]);
       const clients = requests.map(({ client }) => client);
       const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
       const skew = say.duration(Math.abs(skewOf(request, timestamp)));

@@ -25,13 +25,13 @@ export const transactionTimedOut: Rule = {
 /** The durations in the text are those of one transaction: the first that caused an error, or else the first of all. */
 function describe(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
-  const { producer, request, latest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
+  const { producer, request, lastRequest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
   const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
   const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(model, each)))];
   const records = sumOf(writes, (each) => each.records);
   const count = transactions.length;
-  const until = refusals?.first.first ?? ended;
-  const [millis, pause] = [elapsed(request.first, until), elapsed(latest.last, until)];
+  const until = refusals?.firstRequest.sentAt ?? ended;
+  const [millis, pause] = [elapsed(request.sentAt, until), elapsed(lastRequest.answeredAt, until)];
 
   const timeout = say.duration(timeoutMillis ?? 0);
   const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
@@ -40,7 +40,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
   const abort = message`the coordinator aborted ${count === 1 ? 'the transaction' : message`all ${count} transactions`}${held}`;
   // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
   const isAbortSeen = transactions.every((each) => each.hasMarker);
-  const error = refusals && message`${say.api(refusals.first.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
+  const error = refusals && message`${say.api(refusals.firstRequest.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
   return {
     title: message`${count === 1 ? 'a transaction' : say.counted(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
     text: [
@@ -53,7 +53,10 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(
-      transactions.map((each) => ({ first: each.request.first, last: each.refusals?.latest.last ?? each.ended ?? each.latest.last })),
+      transactions.map((each) => ({
+        first: each.request.sentAt,
+        last: each.refusals?.lastRequest.answeredAt ?? each.ended ?? each.lastRequest.answeredAt,
+      })),
     ),
     ...(request.client === client && sentBy(request)),
     evidence: { view: 'trace', clients: [client] },

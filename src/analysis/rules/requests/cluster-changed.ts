@@ -45,7 +45,7 @@ export const clusterChanged: Rule = {
 function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Finding {
   const [{ topic, from, to }] = alike;
   const topics = alike.map((each) => each.topic);
-  const { first, last } = spanOf(alike.flatMap((each) => [each.from.request.last, each.to.request.last]));
+  const { first, last } = spanOf(alike.flatMap((each) => [each.from.request.answeredAt, each.to.request.answeredAt]));
   return {
     title: increaseMessage(alike),
     text: [
@@ -58,7 +58,7 @@ function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Find
     count: alike.length,
     first,
     last,
-    proof: to.request.first,
-    evidence: { view: 'lines', apis: new Set([from.request.apiKey, to.request.apiKey]), resource: topic, since: from.request.first },
+    proof: to.request.sentAt,
+    evidence: { view: 'lines', apis: new Set([from.request.apiKey, to.request.apiKey]), resource: topic, since: from.request.sentAt },
   };
 }

@@ -53,6 +53,6 @@ function losesRecords(model: Model, operation: Operation): boolean {
 function mayBeTemporaryTopic(model: Model, operation: Operation): boolean {
   const { request } = operation;
   if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
-  const isEarly = elapsed(model.capture.start, request.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(model, request)?.attempts === 0;
+  const isEarly = elapsed(model.capture.start, request.sentAt) < TEMPORARY_TOPIC_MILLIS && connectionOf(model, request)?.attempts === 0;
   return isEarly && earlierUsers(operation).every((client) => client === request.client);
 }

@@ -76,7 +76,7 @@ function closesAfterProduce(model: Model) {
     const connection = connectionOf(model, request);
     return (
       connection?.endedBy === 'server' &&
-      elapsed(request.first, connection.ended) < CLOSE_MILLIS &&
+      elapsed(request.sentAt, connection.ended) < CLOSE_MILLIS &&
       !outageConnections(model).has(connection)
     );
   });
@@ -91,7 +91,9 @@ function describeCloses(model: Model, closes: NonEmpty<ReturnType<typeof unackno
   const connections = say.counted(requests.length, 'connection');
   const closer = servers.length === 1 ? say.listener(model, request.server) : say.brokers(brokers);
   const large = oversizedProduces(model, requests);
-  const limits = topics.map(({ name }) => model.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', request.first, request.server));
+  const limits = topics.map(({ name }) =>
+    model.configs.valueAt({ type: TOPIC, name }, 'max.message.bytes', request.sentAt, request.server),
+  );
   const mayExceedLimit = (bytes: number) => limits.some((limit) => limit === null || bytes > Number(limit.value));
   return findingFrom(requests, {
     title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,

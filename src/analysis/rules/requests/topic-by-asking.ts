@@ -48,9 +48,9 @@ function detect(model: Model) {
 }
 
 /** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */
-function autoCreates({ configs }: Model, { server, first }: RequestInfo): string | null | undefined {
+function autoCreates({ configs }: Model, { server, sentAt }: RequestInfo): string | null | undefined {
   const broker = configs.ofBrokerAt(server);
-  return broker && configs.valueAt(broker, AUTO_CREATE, first, server)?.value;
+  return broker && configs.valueAt(broker, AUTO_CREATE, sentAt, server)?.value;
 }
 
 function describe(model: Model, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
@@ -70,7 +70,7 @@ function describe(model: Model, created: NonEmpty<ReturnType<typeof detect>[numb
     isProbableCauseDeeper: true,
     about: { topics, configKeys: [AUTO_CREATE] },
     showValuesOf: [AUTO_CREATE],
-    ...spanOf(requests.map(({ last }) => last)),
+    ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
     resource: topic,
     explainedBy: replacement ? [replacement] : [],
   });

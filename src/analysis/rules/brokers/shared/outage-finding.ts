@@ -4,7 +4,7 @@ import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
-import { latestRequest } from '../../../findings/rule.ts';
+import { lastRequestAt } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
@@ -47,7 +47,7 @@ export function describeOutage(model: Model, outage: Outage) {
       first,
       last: back ?? first,
       until: back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 },
-      proof: outage.kind === 'shutdown' ? null : (latestRequest(cutOff) ?? (wait ?? waits[0])?.request.first ?? null),
+      proof: outage.kind === 'shutdown' ? null : (lastRequestAt(cutOff) ?? (wait ?? waits[0])?.request.sentAt ?? null),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delay ? waitingClients : [] },
       subjects: [outage, ...outage.servers, ...topics, ...waitingClients],

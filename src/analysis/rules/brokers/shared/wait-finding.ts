@@ -47,7 +47,7 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const selection = group[0].outcome === 'late' ? { slowerThanSeconds: 1 } : { isUnanswered: true };
   const fields = {
     count: group.length,
-    ...spanOf(requests.map(({ first }) => first)),
+    ...spanOf(requests.map(({ sentAt }) => sentAt)),
     ...sentBy(group[0].request),
     about: { brokers, servers, clients },
     evidence: { view: 'lines', server, ...selection } as const,
@@ -63,7 +63,7 @@ export function* unansweredWaits(model: Model, test: (wait: Wait) => boolean) {
     if (!isNonEmpty(group)) continue;
     const { words, fields } = describeWaits(model, group);
     // A server is not an event, so only a fault that it had during the waits explains them.
-    const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.first) + millis / 1000));
+    const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
     const link = cause instanceof Server ? { subjects: [cause], beganBy: end } : { explainedBy: [cause] };
     yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link } };
   }

@@ -52,7 +52,7 @@ export function changeFinding(model: Model, events: readonly Event[], mentioned:
 
 /** Like {@link changeFinding}, for whole requests. `keys` are the configs that the finding is about. */
 export function writeFinding(model: Model, writes: readonly ConfigWrite[], keys: readonly string[]) {
-  const events = writes.map((write) => ({ by: write, resource: write.resource, at: write.first, server: write.server, key: keys }));
+  const events = writes.map((write) => ({ by: write, resource: write.resource, at: write.sentAt, server: write.server, key: keys }));
   return changeFinding(model, events);
 }
 

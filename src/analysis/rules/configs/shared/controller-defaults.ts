@@ -51,9 +51,9 @@ export function controllerDefaultFindings(model: Model): Finding[] {
 }
 
 /** The value at the broker that got the request, or else at another one of its cluster. Null if it is unknown, or if nobody set it. */
-function brokerValue({ configs }: Model, { server, first }: ConfigWrite, key: string) {
+function brokerValue({ configs }: Model, { server, sentAt }: ConfigWrite, key: string) {
   for (const resource of [configs.ofBrokerAt(server), ...configs.resources(BROKER)]) {
-    const state = resource && configs.valueAt(resource, key, first, server);
+    const state = resource && configs.valueAt(resource, key, sentAt, server);
     if (state) return isDefaultConfig(BROKER, { key, ...state }) ? null : { resource, state };
   }
   return null;

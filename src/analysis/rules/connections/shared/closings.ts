@@ -59,7 +59,7 @@ export const closings = derived((model): Closing[] => {
   return requests.flatMap((unanswered): Closing[] => {
     const { request } = unanswered;
     const connection = connectionOf(model, request);
-    const afterMillis = elapsed(request.first, connection?.ended ?? null);
+    const afterMillis = elapsed(request.sentAt, connection?.ended ?? null);
     if (connection && outageConnections(model).has(connection)) return [];
     if (unanswered.isUnsupported && !answeredVersions(model).has(serverVersionKey(request, unanswered.apiVersion)))
       return [{ ...unanswered, why: 'version', afterMillis }];
@@ -95,11 +95,11 @@ const closedRequestsByHost = derived((model) =>
 );
 
 /** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
-function isPassedOnByProxy(model: Model, { first }: RequestInfo, connection: Connection): boolean {
+function isPassedOnByProxy(model: Model, { sentAt }: RequestInfo, connection: Connection): boolean {
   const { server, ended } = connection;
   if (peerHost(connection) === server.host) return false;
-  const own = lastWhere(closedRequestsByHost(model).get(server.host) ?? [], (each) => !(elapsed(ended, each.first) > EARLY_MILLIS));
-  return own !== undefined && !(elapsed(own.first, first) > EARLY_MILLIS);
+  const own = lastWhere(closedRequestsByHost(model).get(server.host) ?? [], (each) => !(elapsed(ended, each.sentAt) > EARLY_MILLIS));
+  return own !== undefined && !(elapsed(own.sentAt, sentAt) > EARLY_MILLIS);
 }
 
 function whyClosed(model: Model, unanswered: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
@@ -113,7 +113,7 @@ function whyClosed(model: Model, unanswered: Unanswered, { serverBytes, attempts
   if (bytes > LARGE_REQUEST_BYTES && unanswered.answeredAt !== null && unanswered.behind === null) return 'too-large';
   if (attempts === 0 && unanswered.answeredAt === null) return 'stale';
   if (serverBytes === 0 && server.apis.size === 0) return 'not-kafka';
-  return elapsed(unanswered.answeredAt, request.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
+  return elapsed(unanswered.answeredAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
 interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {

@@ -11,10 +11,10 @@ import * as say from '../../../findings/say.ts';
  * began earlier.
  */
 export function groupFields(
-  { group, latest }: Membership,
+  { group, lastRequest }: Membership,
   since?: Evidence['since'],
 ): Pick<Finding, 'server' | 'resourceTypeName' | 'resourceName'> & { readonly evidence: Evidence } {
-  return { server: latest.server, ...aboutResource(group), evidence: { view: 'trace', resource: group, since } };
+  return { server: lastRequest.server, ...aboutResource(group), evidence: { view: 'trace', resource: group, since } };
 }
 
 /** `group "billing" rebalanced 3 times in 2 min` */

@@ -103,7 +103,7 @@ export function describePollTimeouts(
   );
   const reason = timeouts.map(({ member }) => member.end?.reason).find(Boolean);
   // The last poll is not in the capture. It came after the member's latest rebalance.
-  const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.last })));
+  const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.answeredAt })));
   const { text, ...fields } = commonFields(model, membership, timeouts, span, loop);
   const { clients } = fields.about;
 
@@ -126,7 +126,7 @@ export function describePollTimeouts(
     probableCause: !isCertain && message`the application exceeded max.poll.interval.ms`,
     action: POLL_ACTION,
     ...fields,
-    proof: timeouts[0].request.first,
+    proof: timeouts[0].request.sentAt,
     harm:
       isCertain || timeouts.length > 1
         ? { kind: 'blocked', clients: clients.length, millis: elapsed(span.first, span.last), effect: title }
@@ -204,7 +204,7 @@ function rereadsOf(model: Model, group: Group, clients: readonly Client[], since
   return clients
     .flatMap((client) => positionsByClient(model).get(client) ?? [])
     .flatMap(({ reread, partition, offsetsAgain, firstOffsetAgain, group: own }) => {
-      const isAfterTimeout = reread !== null && offsetsAgain > 0 && (own ?? group) === group && isAfter(reread.last, since.first);
+      const isAfterTimeout = reread !== null && offsetsAgain > 0 && (own ?? group) === group && isAfter(reread.last, since.sentAt);
       return isAfterTimeout ? { offset: firstOffsetAgain, partition, offsetsAgain } : [];
     });
 }

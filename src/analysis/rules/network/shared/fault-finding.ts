@@ -119,7 +119,7 @@ function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[])
 export function slowestProduce({ network }: Model, fault: PathFault, minMillis: number): Message | null {
   const [slowest] = fault.paths
     .flatMap(({ host, server }) => network.useOf(host, server)?.slowestProduces ?? [])
-    .filter(({ request }) => elapsed(fault.first, request.last) >= 0 && elapsed(fault.first, request.first) <= fault.millis)
+    .filter(({ request }) => elapsed(fault.first, request.answeredAt) >= 0 && elapsed(fault.first, request.sentAt) <= fault.millis)
     .sort((one, other) => other.millis - one.millis);
   return slowest && slowest.millis >= minMillis ? message`Produce took up to ${say.duration(slowest.millis)}` : null;
 }

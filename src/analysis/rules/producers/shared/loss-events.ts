@@ -21,13 +21,15 @@ export function lossEvents(all: readonly Loss[]): NonEmpty<Loss>[] {
 function splitByTime(losses: readonly Loss[]): Loss[][] {
   const byLeadership = [...indexed(losses, ({ leadership }) => leadership).values()];
   const events: { readonly losses: Loss[]; readonly proofs: Map<Partition, PacketPosition>; until: PacketPosition }[] = [];
-  for (const own of byLeadership.sort(([one], [other]) => compareTimes(one.leadership.last.first, other.leadership.last.first))) {
+  for (const own of byLeadership.sort(([one], [other]) =>
+    compareTimes(one.leadership.lastRequest.sentAt, other.leadership.lastRequest.sentAt),
+  )) {
     const [{ partition, leadership }] = own;
-    const proof = own[0].proof.last;
+    const proof = own[0].proof.answeredAt;
     let event = events.at(-1);
     const earlierProof = event?.proofs.get(partition);
-    const isRepeated = earlierProof !== undefined && isAfter(leadership.first.last, earlierProof);
-    if (event === undefined || isRepeated || elapsed(event.until, leadership.last.first) > RECOVERY_MILLIS) {
+    const isRepeated = earlierProof !== undefined && isAfter(leadership.firstRequest.answeredAt, earlierProof);
+    if (event === undefined || isRepeated || elapsed(event.until, leadership.lastRequest.sentAt) > RECOVERY_MILLIS) {
       event = { losses: [], proofs: new Map(), until: proof };
       events.push(event);
     }

@@ -41,7 +41,9 @@ export function summarize(errors: NonEmpty<ReportableError>) {
   const refusals = failures.filter(({ code }) => code !== THROTTLED);
   // Refused config writes use the times of their requests, to match their output rows.
   const span = spanOf(
-    failures.map((each) => (configWriteApis.has(each.request.apiKey) ? { first: each.request.first, last: each.latest.first } : each)),
+    failures.map((each) =>
+      configWriteApis.has(each.request.apiKey) ? { first: each.request.sentAt, last: each.lastRequest.sentAt } : each,
+    ),
   );
   return {
     errors,

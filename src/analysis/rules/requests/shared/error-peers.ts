@@ -71,7 +71,7 @@ function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Senten
   const keyOf = ({ client, software, mechanism }: Attempt) => JSON.stringify([client?.serial, software, mechanism]);
   const failing = new Set(failed.map(keyOf));
   const toPeer = ({ request, software, mechanism, last }: AcceptedLogin) => {
-    const peer = { ...attemptOf(model, request), span: { first: request.first, last }, software, mechanism };
+    const peer = { ...attemptOf(model, request), span: { first: request.sentAt, last }, software, mechanism };
     return isOneCluster(model, request.server, server) && !failing.has(keyOf(peer)) ? peer : null;
   };
   if (user === null)
@@ -98,7 +98,7 @@ function comparedInTopic(model: Model, failed: NonEmpty<Attempt>, topic: Topic, 
   const toPeer = ({ request, first, principal }: Flow) => {
     // A flow's record count includes records that got no response, so also require a successful Produce.
     if (failing.has(request.client) || (isWrite && servedApi(model, request, PRODUCE) === null)) return null;
-    return { ...attemptOf(model, request), principal, span: { first, last: request.last }, api: servedApi(model, request, apiKey) };
+    return { ...attemptOf(model, request), principal, span: { first, last: request.answeredAt }, api: servedApi(model, request, apiKey) };
   };
   const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
   return comparedWithPeer(failed, (isWrite ? producer : consumer).get(topic), toPeer, () => success);
@@ -107,10 +107,10 @@ function comparedInTopic(model: Model, failed: NonEmpty<Attempt>, topic: Topic, 
 function comparedInGroup(model: Model, failed: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
   const { apiKey } = failure.request;
   const failing = new Set(clients);
-  const toPeer = ({ request, latest, generation }: Member) => {
-    const api = servedApi(model, latest, apiKey);
-    if (api === null || generation === 0 || failing.has(latest.client)) return null;
-    return { ...attemptOf(model, latest), span: { first: request.first, last: latest.last }, api };
+  const toPeer = ({ request, lastRequest, generation }: Member) => {
+    const api = servedApi(model, lastRequest, apiKey);
+    if (api === null || generation === 0 || failing.has(lastRequest.client)) return null;
+    return { ...attemptOf(model, lastRequest), span: { first: request.sentAt, last: lastRequest.answeredAt }, api };
   };
   return comparedWithPeer(
     failed,

@@ -29,7 +29,7 @@ const changesByTopic = derived(({ configs }) =>
 /** The configs in which the new topic differs from the old one, or may differ because the old value is unknown. */
 export function changedConfigs(model: Model, { topic, creation }: Replacement): ConfigChange[] {
   const all = changesByTopic(model).get(topic.name) ?? [];
-  return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.first, creation.request.first) === 0);
+  return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.sentAt, creation.request.sentAt) === 0);
 }
 
 const unknownTopicFailures = derived((model) =>
@@ -76,13 +76,13 @@ export function replacementFinding(model: Model, replacement: Replacement): Find
     },
     until: last,
     subjects: [...(ofDeletion?.subjects ?? [topic]), replacement, ...failures],
-    ...(idChange && !deletion && { proof: idChange.to.first }),
+    ...(idChange && !deletion && { proof: idChange.to.sentAt }),
     evidence: idChange
       ? {
           view: 'lines',
           apis: new Set([...replacingApis, idChange.from.apiKey, idChange.to.apiKey]),
           resource: topic,
-          since: idChange.from.first,
+          since: idChange.from.sentAt,
         }
       : { view: 'lines', apis: replacingApis, resource: topic },
   };
@@ -92,7 +92,7 @@ function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
   const [deleter, creator] = [deletion?.request, creation?.request];
   const deleted = deleter && message`${say.actor(deleter)} deleted ${say.topic(topic)}`;
   if (deleted && creator) {
-    const delay = say.duration(elapsed(deleter.first, creator.first));
+    const delay = say.duration(elapsed(deleter.sentAt, creator.sentAt));
     return [message`${deleted}, and ${creatorMessage(deleter, creator)}created it again ${delay} later`];
   }
   return [
