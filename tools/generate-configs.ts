@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { grouped } from '../src/base/collections.ts';
+import { groupByFields } from '../src/base/collections.ts';
 import { mavenLibraries } from '../test/live/libraries.ts';
 import { KAFKA_RELEASES, kafkaLibrary } from './kafka-releases.ts';
 
@@ -60,7 +60,7 @@ function write(name: string, ...lines: readonly string[]): void {
 const java = ['-XX:TieredStopAtLevel=1', join('tools', 'ConfigKeys.java'), ...releases.map(jarsOf)];
 const printed = execFileSync('java', java, { encoding: 'utf8', maxBuffer: 2 ** 26, stdio: 'pipe' });
 // The ConfigDef of the throttles repeats the broker's dynamic keys.
-const keys = grouped(printed.trimEnd().split('\n').map(parse), ({ release, owner, name }) => [release, owner, name])
+const keys = groupByFields(printed.trimEnd().split('\n').map(parse), ({ release, owner, name }) => [release, owner, name])
   .map(([key]) => key)
   .sort((one, other) => byVersion(one.name, other.name));
 
@@ -71,11 +71,11 @@ write(
   '',
   '/** name|owner|since|until|type|default|update mode|internal|valid values|fallbacks */',
   'export const keyTable: string = `',
-  ...grouped(keys, ({ name, owner }) => [name, owner]).flatMap(linesOf),
+  ...groupByFields(keys, ({ name, owner }) => [name, owner]).flatMap(linesOf),
   '`;',
 );
 
-const plain = grouped(keys, ({ name }) => name).filter((all) => all.every(({ type }) => type !== 'PASSWORD'));
+const plain = groupByFields(keys, ({ name }) => name).filter((all) => all.every(({ type }) => type !== 'PASSWORD'));
 const namesOf = (ofBrokers: boolean) =>
   plain.filter((all) => all.some(({ owner }) => owner === 'broker') === ofBrokers).map(([{ name }]) => name);
 write(

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Zstd } from '@hpcc-js/wasm-zstd';
 import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
-import { grouped } from '../src/base/collections.ts';
+import { groupByFields } from '../src/base/collections.ts';
 import { toBase85 } from '../src/base/text/base85.ts';
 import { staticImports } from './static-imports.ts';
 import { withoutManual } from './without-manual.ts';
@@ -58,7 +58,7 @@ function licenses(): string {
     const [notice, ...terms] = textOf(join('node_modules', path)).split(/(?=Permission is hereby granted)/);
     return { notice: `${dirname(path)}\n${notice?.trim()}`, terms: terms.join('').replaceAll(/\s+/g, ' ') };
   });
-  return grouped(all, ({ terms }) => terms)
+  return groupByFields(all, ({ terms }) => terms)
     .flatMap((same) => [...same.map(({ notice }) => notice), same[0].terms])
     .join('\n\n');
 }

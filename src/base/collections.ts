@@ -12,7 +12,7 @@ export function isNonEmpty<Item>(items: Item[]): items is NonEmpty<Item> {
 }
 
 /** Groups items by key, like `Map.groupBy` in Node 21 and later. */
-export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, NonEmpty<Item>> {
+export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, NonEmpty<Item>> {
   const groups = new Map<Key, NonEmpty<Item>>();
   for (const item of items) {
     const key = keyOf(item);
@@ -26,17 +26,17 @@ export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
 }
 
 /** Groups the items whose `identity` is equal as JSON. Groups are in the order of their first items. */
-export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): NonEmpty<Item>[] {
-  return [...indexed(items, (item) => JSON.stringify(identity(item))).values()];
+export function groupByFields<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): NonEmpty<Item>[] {
+  return [...groupBy(items, (item) => JSON.stringify(identity(item))).values()];
 }
 
-/** Like {@link grouped}, but splits by a simple key first. For many items: only the identities of one key are in memory at a time. */
-export function* groupedWithin<Item>(
+/** Like {@link groupByFields}, but splits by a simple key first. For many items: only the identities of one key are in memory at a time. */
+export function* groupByFieldsWithin<Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => unknown,
   identity: (item: Item) => unknown,
 ): Generator<NonEmpty<Item>> {
-  for (const same of indexed(items, keyOf).values()) yield* grouped(same, identity);
+  for (const same of groupBy(items, keyOf).values()) yield* groupByFields(same, identity);
 }
 
 /** Binary search for the last item that passes `test`. All items that pass must come before all that don't. */

@@ -5,7 +5,7 @@
 //   (level-history.ts) ─▶ the levels of a cluster (cluster-levels.ts) ─▶ the changes of each config (key-changes.ts), and its last value
 //   (last-values.ts)
 
-import { countWhile, grouped, indexed } from '../base/collections.ts';
+import { countWhile, groupBy, groupByFields } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { isMisplaced } from '../protocol/schema/config-keys.ts';
@@ -101,7 +101,7 @@ export class ConfigHistory {
 
   /** The values of a resource at a moment. */
   lastConfigs({ resource, server }: Configured, isPast: Moment): LastConfig[] {
-    this.#ofResources ??= indexed(this.changes, (change) => this.#placeOf(change));
+    this.#ofResources ??= groupBy(this.changes, (change) => this.#placeOf(change));
     return lastConfigsOf(resource, this.#ofResources.get(this.#placeOf({ resource, server })) ?? [], this.levelsAt(server), isPast);
   }
 
@@ -142,7 +142,7 @@ export class ConfigHistory {
 
   #levelsIn(cluster: string): ClusterLevels {
     this.#clusters ??= new Map(
-      grouped(
+      groupByFields(
         this.#resources.flatMap((resource) => [...this.servers.split(resource)]),
         ([id]) => id,
       ).map((parts) => [parts[0][0], { resources: parts.map(([, part]) => part), levels: null }]),
@@ -156,10 +156,10 @@ export class ConfigHistory {
     const id = JSON.stringify([key, cluster]);
     let byResource = this.#byKey.get(id);
     if (byResource === undefined) {
-      this.#ofKeys ??= indexed(this.changes, (change) => change.key);
+      this.#ofKeys ??= groupBy(this.changes, (change) => change.key);
       const isChosen = ({ effect, server }: ConfigChange) =>
         effect !== 'not-applied' && (cluster === null || cluster === this.servers.clusterOf(server));
-      byResource = indexed(this.#ofKeys.get(key)?.filter(isChosen) ?? [], ({ resource }) => `${resource.type} ${resource.name}`);
+      byResource = groupBy(this.#ofKeys.get(key)?.filter(isChosen) ?? [], ({ resource }) => `${resource.type} ${resource.name}`);
       this.#byKey.set(id, byResource);
     }
     return byResource;

@@ -1,4 +1,4 @@
-import { indexed } from '../base/collections.ts';
+import { groupBy } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { isSecretConfig } from '../protocol/decode/secret-keys.ts';
 import { configKey, configKeys } from '../protocol/schema/config-keys.ts';
@@ -59,7 +59,7 @@ export function lastConfigsOf(
 ): LastConfig[] {
   const values = lastDescribed(resource, levels, isPast);
   const ownChanges = changes.filter(({ at, effect, inherited }) => isPast(at) && effect !== 'not-applied' && inherited.length === 0);
-  for (const [key, ofKey] of indexed(ownChanges, (change) => change.key)) {
+  for (const [key, ofKey] of groupBy(ownChanges, (change) => change.key)) {
     const described = values.get(key);
     const change = ofKey.findLast(mayHaveEffect) ?? (described ? undefined : ofKey.at(-1));
     if (change === undefined || (described && !replaces(change, described))) continue;

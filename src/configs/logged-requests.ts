@@ -1,6 +1,6 @@
 // A record of the metadata log doesn't name the request that caused it. They are matched by resource, key, value and time.
 
-import { countWhile, grouped, indexed } from '../base/collections.ts';
+import { countWhile, groupBy, groupByFields } from '../base/collections.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import {
@@ -40,7 +40,7 @@ export function matchRequests(resources: readonly ConfigResource[], servers: Con
   for (const { records } of resources) for (const record of records) [record.request, record.edit] = [null, null];
   for (const ofResource of candidates) {
     const matches = nearestPairs(ofResource.filter(isPlausible));
-    for (const equal of grouped(matches, ({ record }) => [record.log.clusterId, record.key, record.value, record.isOfCreation]))
+    for (const equal of groupByFields(matches, ({ record }) => [record.log.clusterId, record.key, record.value, record.isOfCreation]))
       assignInOrder(equal);
   }
 }
@@ -48,7 +48,7 @@ export function matchRequests(resources: readonly ConfigResource[], servers: Con
 /** Sorted by distance. */
 function candidatesIn({ writes, deletions, records }: ConfigResource, servers: ConfigServers): Match[] {
   const applied = writes.filter(mayBeApplied);
-  const edits = indexed(
+  const edits = groupBy(
     applied.flatMap((write) => write.edits.map((edit) => ({ write, edit }))),
     ({ edit }) => edit.key,
   );

@@ -1,4 +1,4 @@
-import { grouped, sumOf } from '../base/collections.ts';
+import { groupByFields, sumOf } from '../base/collections.ts';
 import type { Server } from '../request/server.ts';
 import type { BrokerIdentity, Topology } from '../request/topology.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
@@ -24,7 +24,7 @@ export class ConfigServers {
     for (const { descriptions, writes } of resources) {
       if (writes.some((write) => !isCreation(write)) || descriptions.every(({ server }) => server === descriptions[0]?.server)) continue;
       const keys = varyingKeys(descriptions.map(({ configs }) => configs));
-      for (const ofBroker of keys.size === 0 ? [] : grouped(descriptions, ({ server }) => brokers.identify(server).id))
+      for (const ofBroker of keys.size === 0 ? [] : groupByFields(descriptions, ({ server }) => brokers.identify(server).id))
         if (contradict(ofBroker, keys)) for (const { server } of ofBroker) this.#withDuplicateIds.add(server);
     }
   }
@@ -80,7 +80,7 @@ export class ConfigServers {
 /** Whether the servers disagree on a config: its value changes more often in their combined responses than their own responses explain. */
 function contradict(descriptions: readonly ResourceDescription[], keys: ReadonlySet<string>): boolean {
   const runs = (some: readonly ResourceDescription[]) => runsOf(some, (key) => keys.has(key));
-  const byServer = grouped(descriptions, ({ server }) => server);
+  const byServer = groupByFields(descriptions, ({ server }) => server);
   if (byServer.length < 2) return false;
   const apart = byServer.map(runs);
   return [...runs(descriptions)].some(([key, { length }]) => length > sumOf(apart, (each) => each.get(key)?.length ?? 0));

@@ -1,4 +1,4 @@
-import { indexed, interned } from '../base/collections.ts';
+import { groupBy, interned } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
@@ -57,8 +57,8 @@ export class ShownLevels {
     const ofBrokers = all.filter(({ resource }) => isOneBroker(resource));
     this.#complete = ofBrokers.filter(({ description }) => description.isComplete);
     for (const result of ofBrokers) for (const key of result.description.absentKeys) interned(this.#lacking, key, () => []).push(result);
-    const lists = [...indexed(all, ({ resource }) => resource.type).values()].flatMap((ofType) => [
-      ...indexed(ofType, ({ description }) => description.configs).values(),
+    const lists = [...groupBy(all, ({ resource }) => resource.type).values()].flatMap((ofType) => [
+      ...groupBy(ofType, ({ description }) => description.configs).values(),
     ]);
     for (const [{ resource, description }] of lists)
       for (const { key, fallbacks } of resource.type === TOPIC ? description.configs.entries : [])

@@ -1,4 +1,4 @@
-import { countWhile, indexed, type NonEmpty } from '../base/collections.ts';
+import { countWhile, groupBy, type NonEmpty } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DELETE_TOPICS } from '../protocol/schema/api-keys.ts';
 import { compareTimes, elapsed, isAfter, leastElapsed } from '../request/instants.ts';
@@ -79,7 +79,7 @@ function kindOf(write: ConfigWrite): Update['kind'] {
 function loggedUpdates(all: readonly LogRecord[]): Update[] {
   const records = inLogOrder(all.filter(({ offset }) => offset !== null));
   // The records of one request belong together, and so do those of a new topic, which have consecutive offsets.
-  const operations = indexed(
+  const operations = groupBy(
     records.entries(),
     ([index, record]) => record.request ?? (record.isOfCreation ? (record.offset ?? 0) - index : record),
   );

@@ -2,7 +2,7 @@
 // differs between the instances, and names them together. That is for presentation only: rows keep exact ids, and no rule depends on it
 // for more than its wording. analysis/findings/services.ts adds what only the whole capture shows.
 
-import { countWhile, indexed, interned, type NonEmpty, unique } from '../base/collections.ts';
+import { countWhile, groupBy, interned, type NonEmpty, unique } from '../base/collections.ts';
 import { globRegex } from '../base/text/glob.ts';
 import { many } from '../base/text/quantities.ts';
 import { clientIdentity } from './client-identity.ts';
@@ -123,7 +123,7 @@ export class KnownIds {
 
 /** Groups items by the service that their client's id names, in the order of their first items. Generic ids are not told apart. */
 export function byServiceKey<Item>(items: Iterable<Item>, idOf: (item: Item) => string | null): NonEmpty<Item>[] {
-  return [...indexed(items, (item) => serviceKey(idOf(item))).values()];
+  return [...groupBy(items, (item) => serviceKey(idOf(item))).values()];
 }
 
 /** The id of these clients of one service if they all have the same, otherwise their pattern: `"pricing"`, `clickstream-*`. */

@@ -1,4 +1,4 @@
-import { indexed, unique } from '../base/collections.ts';
+import { groupBy, unique } from '../base/collections.ts';
 import { durationText, plural } from '../base/text/quantities.ts';
 import { hostOf } from './address.ts';
 import { clientIdentity } from './client-identity.ts';
@@ -22,8 +22,8 @@ export function clientKey(step: Pick<StepRow, 'clientId' | 'client' | 'clientHos
 
 /** Display names by {@link clientKey}: the client id, with the host added if several clients share the id. */
 export function clientNames(steps: readonly StepRow[]): Map<string, string> {
-  const clients = [...indexed(steps, clientKey).values()].map(([first]) => first);
-  const byId = indexed(clients, ({ clientId }) => clientId);
+  const clients = [...groupBy(steps, clientKey).values()].map(([first]) => first);
+  const byId = groupBy(clients, ({ clientId }) => clientId);
   const brokers = new Set(steps.filter(({ apiName }) => BROKER_APIS.includes(apiName ?? '')).map(clientKey));
   const nameOf = (step: StepRow) => {
     const { clientId } = step;

@@ -1,6 +1,6 @@
 // The words for the account of unread data. They avoid "lost" and "message", which readers take for lost Kafka records.
 
-import { indexed } from '../base/collections.ts';
+import { groupBy } from '../base/collections.ts';
 import { bytesText, many } from '../base/text/quantities.ts';
 import type { UnreadReason } from '../diagnostics.ts';
 import { tlsRemedyText } from './tls-words.ts';
@@ -58,7 +58,7 @@ const PHRASES: Readonly<Record<Unread['diagnostic'], (count: number, reason: Unr
 /** `3 malformed packets (1.4 kB)` for each diagnostic. Pass only totals for which {@link hidesTraffic} is true. */
 export function unreadPhrases(unread: readonly Unread[]): string[] {
   return Array.from(
-    indexed(unread, ({ diagnostic }) => diagnostic),
+    groupBy(unread, ({ diagnostic }) => diagnostic),
     ([diagnostic, all]) => {
       const { count, bytes } = totalOf(all);
       const detail = bytes === 0 ? undecryptedRemedy(all) : bytesText(bytes);
@@ -69,7 +69,7 @@ export function unreadPhrases(unread: readonly Unread[]): string[] {
 
 /** Why a result may be incomplete, with a line for each label, such as `Not decoded: 1 malformed packet`. Empty if nothing hides traffic. */
 export function unreadTexts(unread: readonly Unread[], labels = LABELS): string[] {
-  const byLabel = indexed(unread.filter(hidesTraffic), ({ reason }) => labels[reason]);
+  const byLabel = groupBy(unread.filter(hidesTraffic), ({ reason }) => labels[reason]);
   return Array.from(byLabel, ([label, all]) => `${label}: ${unreadPhrases(all).join(', ')}`);
 }
 

@@ -1,4 +1,4 @@
-import { indexed } from '../base/collections.ts';
+import { groupBy } from '../base/collections.ts';
 import { counted } from '../base/text/quantities.ts';
 import { withoutResponseCounts } from '../contract/reasons.ts';
 import type { SummaryRecord } from '../contract/records.ts';
@@ -31,7 +31,7 @@ export function summaryLines(summary: SummaryRecord, { countedApi, isTerminal = 
 
 /** `tcp-gap 3 (1448 bytes)` for each diagnostic code, and then the TLS connections. */
 function lossCounts(unread: readonly Unread[]): string[] {
-  const byDiagnostic = indexed(unread.filter(hidesTraffic), ({ diagnostic }) => diagnostic);
+  const byDiagnostic = groupBy(unread.filter(hidesTraffic), ({ diagnostic }) => diagnostic);
   return Array.from(byDiagnostic, ([diagnostic, all]) => {
     const { count, bytes } = totalOf(all);
     const remedy = undecryptedRemedy(all);

@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../base/collections.ts';
+import { groupBy, sumOf } from '../base/collections.ts';
 import { many, sizeText } from '../base/text/quantities.ts';
 import { accessMessage, quotaEntityMessage } from '../contract/access-words.ts';
 import { messageText } from '../contract/message.ts';
@@ -37,7 +37,7 @@ export const adminPhrases: Phrases = {
   CreatePartitionsResponse: (_, context) => done('done', context),
   ListPartitionReassignmentsResponse: ({ topics }, context) => (topics.length === 0 ? 'none in progress' : fieldsText(context)),
   DescribeLogDirsResponse({ results }, { say }) {
-    const byName = indexed(
+    const byName = groupBy(
       results.flatMap(({ topics }) => topics),
       ({ name }) => name,
     );

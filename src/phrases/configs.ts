@@ -1,4 +1,4 @@
-import { grouped } from '../base/collections.ts';
+import { groupByFields } from '../base/collections.ts';
 import { BROKER_DEFAULT, describedValueText, visibleText } from '../base/text/config-values.ts';
 import { unwrapped } from '../base/text/no-break.ts';
 import { counted } from '../base/text/quantities.ts';
@@ -103,7 +103,7 @@ export function requestedConfigsPhrase(context: Context): Phrase {
   const rest = missing > 0 ? `; ${counted(missing, 'more resource')}, ${absence(context)}` : '';
   if (resources.length === 1)
     return { text: nameOf(first, say) + (keys === ', all keys' ? '' : keys) + rest, brief: nameOf(first, say) + rest };
-  const counts = grouped(resources, ({ type }) => type).map((same) => {
+  const counts = groupByFields(resources, ({ type }) => type).map((same) => {
     const noun = plainName(resourceTypeName(same[0].type));
     return noun.endsWith('s') ? `${same.length} ${noun}` : counted(same.length, noun);
   });
@@ -176,7 +176,7 @@ function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number
       shortList(same, (config) => settingText(config, context), ', ', LISTED_CONFIGS),
     );
   return shortList(
-    grouped(notable, (config) => sourceWord(type, config, otherEntry)),
+    groupByFields(notable, (config) => sourceWord(type, config, otherEntry)),
     sourceText,
     '; ',
   );

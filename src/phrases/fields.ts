@@ -1,4 +1,4 @@
-import { grouped } from '../base/collections.ts';
+import { groupByFields } from '../base/collections.ts';
 import { plural } from '../base/text/quantities.ts';
 import { plainName } from '../contract/resource-text.ts';
 import { float64At, integerAt, textAt } from '../protocol/decode/content.ts';
@@ -30,7 +30,7 @@ export function subjectText({ message, say }: Context): string {
     if (resource.isId) return !textAt(message, roleEntry(message, struct, 'topicName'));
     return resource.name !== '' || !ids.has(struct);
   });
-  const kinds = grouped(others, ({ resource }) => resource.typeName).map(
+  const kinds = groupByFields(others, ({ resource }) => resource.typeName).map(
     (same) => `${plural(same.length, plainName(same[0].resource.typeName))} ${shortList(same, ({ resource }) => say.name(resource))}`,
   );
   return joined(' ', shortList(kinds), partsText(places, say));
@@ -38,7 +38,7 @@ export function subjectText({ message, say }: Context): string {
 
 function partsText(parts: readonly Part[], say: NameFormatter): string {
   return shortList(
-    grouped(parts, ({ resource }) => resource?.name),
+    groupByFields(parts, ({ resource }) => resource?.name),
     (same) => {
       const [{ resource, partition }] = same;
       if (resource === null) return '';
@@ -109,7 +109,7 @@ function valueText(message: Decoded, field: number, say: NameFormatter): string 
 export function errorsPhrase({ decoded, message, say }: Context): Phrase | null {
   if (!message.hasErrorCode) return null;
   const { results } = mentionsOf(message);
-  const failures = grouped(
+  const failures = groupByFields(
     results.filter(({ code }) => code !== 0),
     ({ code }) => code,
   );

@@ -1,4 +1,4 @@
-import { grouped } from '../base/collections.ts';
+import { groupByFields } from '../base/collections.ts';
 import { many, plural } from '../base/text/quantities.ts';
 import { crc32c } from '../base/wire/crc32c.ts';
 import { Word } from '../protocol/decode/decoded.ts';
@@ -81,7 +81,7 @@ function leaderText(leader: number): string {
 /** `broker 1 at kafka-1:9092, 2 at kafka-2:9092`; only the ids if there are many addresses. */
 function brokersText(brokers: readonly { nodeId: number; host: string; port: number }[], say: NameFormatter): string {
   const ids = (some: typeof brokers) => numbersText(some.map(({ nodeId }) => nodeId));
-  const byAddress = grouped(
+  const byAddress = groupByFields(
     brokers.toSorted((a, b) => a.nodeId - b.nodeId),
     ({ host, port }) => `${host}:${port}`,
   );
@@ -163,7 +163,7 @@ function changesOf(topic: string, before: TopicState, { id, partitions }: TopicS
     const moved = leader !== old.leader && `leader ${leaderText(leader)} (was ${leaderText(old.leader)})`;
     return { index, text: clauses(moved, isr !== old.isr && `ISR ${isr} (was ${old.isr})`) };
   });
-  return grouped(changes, ({ text }) => text).map((same) =>
+  return groupByFields(changes, ({ text }) => text).map((same) =>
     joined(
       ': ',
       partitionsText(

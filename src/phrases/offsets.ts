@@ -1,4 +1,4 @@
-import { grouped } from '../base/collections.ts';
+import { groupByFields } from '../base/collections.ts';
 import { countText } from '../base/text/quantities.ts';
 import { numberAt } from '../protocol/decode/content.ts';
 import { ENTRY_WORDS } from '../protocol/decode/decoded.ts';
@@ -55,7 +55,7 @@ function valuesPhrase(
     const [field = NO_ENTRY] = fieldsNamed(message, struct, fields);
     return { topic: resource === null ? '' : say.name(resource), partition, value: numberIn(field) };
   });
-  const alike = grouped(
+  const alike = groupByFields(
     values.sort((a, b) => a.partition - b.partition),
     ({ topic, value }) => `${value} ${topic}`,
   );

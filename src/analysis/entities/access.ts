@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl, WILDCARD } from '../../protocol/schema/acls.ts';
 import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../protocol/schema/quotas.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
@@ -53,7 +53,7 @@ function accessControlOf(model: Model, isOwn: (fact: { readonly request: Request
   });
   const acls = new EntryHistory(aclKind, aclChanges, model.operations.aclListings.all().filter(isOwn));
   const quotas = new EntryHistory(quotaKind, quotaChanges, model.operations.quotaListings.all().filter(isOwn));
-  const byName = indexed(acls.targets, ({ name, isPrefixed }) => (isPrefixed ? WILDCARD : name));
+  const byName = groupBy(acls.targets, ({ name, isPrefixed }) => (isPrefixed ? WILDCARD : name));
   return {
     acls,
     quotas,

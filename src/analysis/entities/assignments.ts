@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import { isAfter } from '../../request/instants.ts';
 import type { GroupDescription } from '../model/group-descriptions.ts';
 import type { Member } from '../model/members.ts';
@@ -43,7 +43,7 @@ export function describedTopicsOf(model: Model, member: Member): MemberTopics | 
   const { members, request, confirmed } = description;
   const changes = [member.assignment?.since, model.groups.participants.of(member)?.request.answeredAt];
   if (changes.some((at) => at && isAfter(at, confirmed))) return undefined;
-  const [described] = interned(membersById(model), description, () => indexed(members, ({ memberId }) => memberId)).get(member.id) ?? [];
+  const [described] = interned(membersById(model), description, () => groupBy(members, ({ memberId }) => memberId)).get(member.id) ?? [];
   return described && { ...described, request };
 }
 

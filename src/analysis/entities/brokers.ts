@@ -7,7 +7,7 @@
 // others. The linter keeps rules from resolving a name or an address themselves (tools/*.grit). access.ts says which ACLs and quotas
 // were set at a given time.
 
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import { serverAt } from './servers.ts';
@@ -45,8 +45,8 @@ const nodes = derived((model) => {
   const advertised = Array.from(model.brokers.addresses(), (address) => serverAt(model, address));
   const servers = new Set([...advertised, ...model.directory.all(), ...inferredNodeIds(model).keys()]);
   const all = new Map<string | null, Map<number, Broker>>();
-  for (const [clusterId, ofCluster] of indexed(servers, (server) => clusterIdOf(model, server)))
-    for (const [nodeId, own] of indexed(ofCluster, (server) => nodeIdAt(model, server)))
+  for (const [clusterId, ofCluster] of groupBy(servers, (server) => clusterIdOf(model, server)))
+    for (const [nodeId, own] of groupBy(ofCluster, (server) => nodeIdAt(model, server)))
       if (nodeId !== null) interned(all, clusterId, () => new Map()).set(nodeId, newBroker(model, nodeId, clusterId, own));
   return all;
 });
@@ -77,7 +77,7 @@ export function sharedAddressesOf(model: Model) {
 
 /** The log directories that each broker reported as offline. */
 export function offlineLogDirsOf(model: Model) {
-  return indexed(model.servers.offlineLogDirs.values(), ({ request }) => brokerAt(model, request.server));
+  return groupBy(model.servers.offlineLogDirs.values(), ({ request }) => brokerAt(model, request.server));
 }
 
 /** The brokers whose own configs a server returned. */

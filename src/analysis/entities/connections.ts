@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../base/collections.ts';
+import { groupBy, sumOf } from '../../base/collections.ts';
 import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import type { Unread } from '../../contract/unread.ts';
 import type { ConnectionFacts, Side, Stall as StallFacts } from '../../pipeline/tcp/connection-facts.ts';
@@ -43,11 +43,11 @@ export const pathFacts = derived(({ connections }) => connections.watched.paths(
 /** Endpoints that are known to be servers: from the protocol, from a SYN, or because they have several peers. */
 const knownServers = derived((model) => {
   const all = pathFacts(model);
-  const guessed = indexed(
+  const guessed = groupBy(
     all.filter(({ isServerCertain, connections }) => !isServerCertain && connections === 1),
     ({ client }) => client,
   );
-  const byServer = indexed(all, ({ server }) => server);
+  const byServer = groupBy(all, ({ server }) => server);
   return new Set([
     ...Array.from(model.servers.states.keys(), ({ address }) => address),
     ...[...byServer].flatMap(([server, [one, other]]) => (one.isServerCertain || one.connections > 1 || other ? server : [])),
@@ -86,7 +86,7 @@ export function peerHost({ client }: Pick<Endpoints, 'client'>): string {
   return hostOf(client);
 }
 
-const serversByHost = derived(({ directory }) => indexed(directory.all(), ({ host }) => host));
+const serversByHost = derived(({ directory }) => groupBy(directory.all(), ({ host }) => host));
 
 /** The brokers that listen at a host's address. None for a loopback address, which every process of a host shares. */
 export function brokersOnHost(model: Model, host: string): Broker[] {
@@ -125,7 +125,7 @@ function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts):
   return endedBy === 'client' ? 'closed-by-client' : 'closed-by-server';
 }
 
-const byClient = derived((model) => indexed(tcpConnections(model), ({ stream }) => model.network.byStream.get(stream)?.client));
+const byClient = derived((model) => groupBy(tcpConnections(model), ({ stream }) => model.network.byStream.get(stream)?.client));
 
 /**
  * The connections on which a client sent the first request, in the order in which they began. A connection without a request, such as a
@@ -153,7 +153,7 @@ export const unreadData = derived((model): readonly Unread[] => {
   );
 });
 
-const byEndpoints = derived((model) => indexed(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
+const byEndpoints = derived((model) => groupBy(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
 
 /** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
 export function connectionOf(model: Model, { endpoint, server, sentAt }: RequestInfo): Connection | undefined {

@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
@@ -53,7 +53,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     listings: readonly Listing<Filter, Entry>[],
   ) {
     this.#kind = kind;
-    this.#changes = indexed(changes, ({ target }) => kind.idOf(target));
+    this.#changes = groupBy(changes, ({ target }) => kind.idOf(target));
     this.listings = listings.map((each) => ({ ...each, byId: new Map(each.entries.map((entry) => [kind.idOf(entry), entry])) }));
     const changed = changes.map(({ target }) => [kind.idOf(target), target] as const);
     this.targets = [...new Map<string, Target>([...this.listings.flatMap(({ byId }) => [...byId]), ...changed]).values()];

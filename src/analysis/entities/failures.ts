@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
 import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
@@ -32,7 +32,7 @@ export interface FailurePart extends Failure {
 export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
   if (errors === model.errors) return failuresOf(model).map(asOwnPart);
   const keyOf = ({ request, code, resource }: Failure) => `${request.client.serial} ${request.apiKey} ${code} ${resource?.name}`;
-  const episodes = indexed(failuresOf(model), keyOf);
+  const episodes = groupBy(failuresOf(model), keyOf);
   return errors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
     const episode = episodes.get(keyOf(part))?.find(({ first, last }) => !isAfter(first, part.first) && !isAfter(part.first, last));
@@ -73,7 +73,7 @@ export function brokersOf(model: Model, failures: readonly Failure[]): Broker[] 
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
 export function seriesOf<Episode extends Failure>(failures: readonly Episode[]): NonEmpty<Episode>[] {
-  return grouped(inOrder([...failures]), ({ request, code, resource, broker }) => [
+  return groupByFields(inOrder([...failures]), ({ request, code, resource, broker }) => [
     request.client.serial,
     request.apiKey,
     code,
@@ -89,10 +89,10 @@ export function seriesOf<Episode extends Failure>(failures: readonly Episode[]):
 export function countResponses(failures: readonly Failure[]): number {
   const mostForOneResource = (own: readonly Failure[]) =>
     maxOf(
-      grouped(own, ({ code, resource }) => [code, resource]),
+      groupByFields(own, ({ code, resource }) => [code, resource]),
       (episodes) => sumOf(episodes, ({ count }) => count),
     );
-  const bySender = grouped(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);
+  const bySender = groupByFields(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);
   return sumOf(bySender, (own) =>
     Math.max(
       mostForOneResource(own),
@@ -104,7 +104,7 @@ export function countResponses(failures: readonly Failure[]): number {
 const clientAndError = ({ request, code }: Failure) => `${request.client.serial} ${code}`;
 
 const failuresWithNames = derived((model) =>
-  indexed(
+  groupBy(
     failuresOf(model).filter(({ topic, isForUnnamedTopic }) => topic !== null && !isForUnnamedTopic),
     clientAndError,
   ),

@@ -1,7 +1,7 @@
 // Decides which of the truncated records (truncations.ts) are lost. That needs three things: the producer received the response, no retry
 // wrote the records again, and the topic was not simply deleted and created again.
 
-import { indexed, maxOf } from '../../base/collections.ts';
+import { groupBy, maxOf } from '../../base/collections.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
 import { MIN_TIMEOUT_MILLIS } from '../../protocol/decode/records/resends.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
@@ -191,7 +191,7 @@ export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Br
 }
 
 const truncatedRanges = derived((model) =>
-  indexed(
+  groupBy(
     truncatedLeaderships(model).flatMap(({ partition, leadership, truncations }) =>
       leadership.ranges.flatMap((range) => {
         const truncation = truncations.find((each) => isCutOff(range, each));

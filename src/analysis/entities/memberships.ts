@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
@@ -29,9 +29,9 @@ export interface Membership {
 /** The membership of each group of which the capture shows a member. */
 export const memberships = derived((model): ReadonlyMap<Group, Membership> => {
   const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
-  const byGroup = indexed(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
+  const byGroup = groupBy(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
   const all = new Map<Group, Membership>();
-  for (const [group, members] of indexed(model.groups.members(), (member) => groupOfMember(model, member))) {
+  for (const [group, members] of groupBy(model.groups.members(), (member) => groupOfMember(model, member))) {
     const { lastRequest } = members.reduce((one, other) =>
       isAfter(other.lastRequest.answeredAt, one.lastRequest.answeredAt) ? other : one,
     );
@@ -93,7 +93,7 @@ export function effectiveRebalances({ participants }: Membership): CountedSpan |
 /** A rebalance is complete with the first response that has its generation. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
-  return Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ request }]) => request.answeredAt).sort(compareTimes);
+  return Array.from(groupBy(joined, ({ generation }) => generation).values(), ([{ request }]) => request.answeredAt).sort(compareTimes);
 }
 
 export function countedSpan(times: readonly PacketPosition[]): CountedSpan | null {

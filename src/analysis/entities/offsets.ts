@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { GroupOffset } from '../model/offsets.ts';
@@ -27,9 +27,9 @@ export function committedOffsetsOf(model: Model, counts: OffsetStores = model): 
 }
 
 const allOffsets = derived((model) => resolvedOffsets(model, model));
-export const offsetsByGroup = derived((model) => indexed(allOffsets(model), ({ group }) => group));
+export const offsetsByGroup = derived((model) => groupBy(allOffsets(model), ({ group }) => group));
 /** By the client that committed last. */
-export const offsetsByCommitter = derived((model) => indexed(allOffsets(model), ({ committer }) => committer?.client));
+export const offsetsByCommitter = derived((model) => groupBy(allOffsets(model), ({ committer }) => committer?.client));
 
 function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): CommittedOffset[] {
   const logs = logsOf(model, traffic);

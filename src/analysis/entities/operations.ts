@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { Operation as StoredOperation } from '../model/operations.ts';
@@ -32,7 +32,7 @@ export function operationsOf(model: Model): Operation[] {
   });
 }
 
-const byTopic = derived((model) => indexed(operationsOf(model), (each) => ('topic' in each ? each.topic : null)));
+const byTopic = derived((model) => groupBy(operationsOf(model), (each) => ('topic' in each ? each.topic : null)));
 
 /** The operations of one kind on a topic, in order of time. */
 export function operationsOnTopic(model: Model, topic: Topic, kind: Operation['kind']): Operation[] {

@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
 import type { GroupStart as StoredStart } from '../model/group-starts.ts';
@@ -31,7 +31,7 @@ export const positionsOf = derived((model): FetchPosition[] => {
   });
 });
 
-export const positionsByClient = derived((model) => indexed(positionsOf(model), ({ request }) => request.client));
+export const positionsByClient = derived((model) => groupBy(positionsOf(model), ({ request }) => request.client));
 
 export function groupStartsOf(model: Model): GroupStart[] {
   return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfConsumer(model, start) }));
@@ -39,5 +39,5 @@ export function groupStartsOf(model: Model): GroupStart[] {
 
 /** The connections that fetch from each broker. */
 export function fetchersByBroker(model: Model) {
-  return indexed(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.request.server));
+  return groupBy(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.request.server));
 }

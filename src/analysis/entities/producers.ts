@@ -1,4 +1,4 @@
-import { grouped, indexed, sumOf } from '../../base/collections.ts';
+import { groupBy, groupByFields, sumOf } from '../../base/collections.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { Transaction } from '../model/transaction.ts';
@@ -18,7 +18,7 @@ export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] 
 }
 
 const abortedWritesIn = derived((model) =>
-  indexed(model.transactions.abortedWrites(), ({ log }) => topicAt(model, log.nameOrId, log.server).partition(log.index)),
+  groupBy(model.transactions.abortedWrites(), ({ log }) => topicAt(model, log.nameOrId, log.server).partition(log.index)),
 );
 
 /**
@@ -54,8 +54,8 @@ export const duplicatesOf = derived((model) => {
       const isProven = areAcknowledged && !mayBeRemoved(model, original, retry);
       return { original, retry: inPartition(model, retry), isProven };
     });
-  return grouped(repeats, ({ retry, isProven }) => [retry.request.client.serial, retry.topic, isProven]).map((group) => {
-    const batches = grouped(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
+  return groupByFields(repeats, ({ retry, isProven }) => [retry.request.client.serial, retry.topic, isProven]).map((group) => {
+    const batches = groupByFields(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
     return {
       ...group[0],
       batches: batches.length,

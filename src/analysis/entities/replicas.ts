@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { compareTimes } from '../../request/instants.ts';
 import { derived, type Model } from '../model/model.ts';
 import type { ListedState } from '../model/topics.ts';
@@ -16,7 +16,7 @@ interface PartitionHistory {
 }
 
 const changesByPartition = derived((model) =>
-  indexed(model.topics.changes.values(), ({ topic, partition, to }) => topicAt(model, topic, to.server).partition(partition)),
+  groupBy(model.topics.changes.values(), ({ topic, partition, to }) => topicAt(model, topic, to.server).partition(partition)),
 );
 
 /** A server of each topic's cluster. */

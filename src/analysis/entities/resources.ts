@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../base/collections.ts';
+import { groupBy, unique } from '../../base/collections.ts';
 import type { ConfigChange, ConfigResource } from '../../configs/facts.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
@@ -47,5 +47,5 @@ export function entitiesOfConfigs(model: Model, all: readonly PlacedResource[]) 
 
 /** What each broker reported of a resource's configs. */
 export function descriptionsByBroker(model: Model, { descriptions }: ConfigResource) {
-  return indexed(descriptions, ({ server }) => brokerAt(model, server));
+  return groupBy(descriptions, ({ server }) => brokerAt(model, server));
 }

@@ -1,4 +1,4 @@
-import { indexed, interned, unique } from '../../base/collections.ts';
+import { groupBy, interned, unique } from '../../base/collections.ts';
 import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import type { Server } from '../../request/server.ts';
 import { derived, type Model } from '../model/model.ts';
@@ -84,7 +84,7 @@ export class Topic {
     return this.#model.topics.partition(this.name, partition, this.#seenAt);
   }
 
-  /** For `grouped`. */
+  /** For `groupByFields`. */
   toJSON(): number {
     return this.serial;
   }
@@ -179,10 +179,10 @@ export function flowsOf(model: Model, traffic = model.traffic): readonly Flow[] 
 }
 
 const allFlows = derived((model) => resolvedFlows(model, model.traffic));
-const flowsByTopic = derived((model) => indexed(allFlows(model), ({ topic }) => topic));
+const flowsByTopic = derived((model) => groupBy(allFlows(model), ({ topic }) => topic));
 
 /** What each client wrote and read. */
-export const flowsByClient = derived((model) => indexed(allFlows(model), ({ request }) => request.client));
+export const flowsByClient = derived((model) => groupBy(allFlows(model), ({ request }) => request.client));
 
 function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
@@ -226,9 +226,9 @@ const likelyTopics = derived((model) => {
   const likely = new Map<Topic, Topic>();
   const unnamed = allFlows(model).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
   if (unnamed.length === 0) return likely;
-  const commits = indexed(model.offsets.all(), ({ committer }) => committer?.client);
-  const members = indexed(model.groups.members(), ({ lastRequest }) => lastRequest.client);
-  for (const [client, [flow, ...otherFlows]] of indexed(unnamed, ({ request }) => request.client)) {
+  const commits = groupBy(model.offsets.all(), ({ committer }) => committer?.client);
+  const members = groupBy(model.groups.members(), ({ lastRequest }) => lastRequest.client);
+  for (const [client, [flow, ...otherFlows]] of groupBy(unnamed, ({ request }) => request.client)) {
     const committed = unique(commits.get(client) ?? [], ({ nameOrId, server }) => topicAt(model, nameOrId, server));
     const subscribed = (members.get(client) ?? []).flatMap(
       (member) => model.groups.participants.of(member)?.topics?.map((name) => topicAt(model, name, member.lastRequest.server)) ?? [],

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
 import { type Message, message, messageText, typed } from '../../contract/message.ts';
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../request/instants.ts';
@@ -33,10 +33,10 @@ export function isFolded(linked: Linked | Fold): boolean {
 
 /** Folds the root findings, and then the symptoms of each fold. `all` is in the order of `link`, and has the cause of each symptom. */
 export function fold(model: Model, all: readonly Linked[]): Fold[] {
-  const byCause = indexed(all, ({ cause }) => cause);
+  const byCause = groupBy(all, ({ cause }) => cause);
   const foldsBelow = (cause: Fold | null): Fold[] => {
     const siblings = (cause?.members ?? [null]).flatMap((member) => byCause.get(member) ?? []).filter((each) => !repeatsCause(each));
-    return (cause === null ? incidents(siblings) : grouped(siblings, kindOf)).flatMap((members) => {
+    return (cause === null ? incidents(siblings) : groupByFields(siblings, kindOf)).flatMap((members) => {
       const finding = withoutSentencesOf(cause, merged(model, members));
       const folded: Fold = { rule: members[0].rule, finding, cause, symptoms: [], members };
       const symptoms = foldsBelow(folded);
@@ -88,7 +88,7 @@ function minFoldSize(linked: Linked): number {
 function incidents(roots: readonly Linked[]): NonEmpty<Linked>[] {
   const incidentOf = new Map<Linked, { readonly subjects: ReadonlySet<string> }>();
   const foldable = roots.filter((each) => minFoldSize(each) <= roots.length);
-  for (const same of grouped(foldable, rootKindOf)) {
+  for (const same of groupByFields(foldable, rootKindOf)) {
     let incident = { subjects: new Set<string>(), end: Number.NEGATIVE_INFINITY };
     for (const linked of same.toSorted((one, other) => periodOf(one)[0] - periodOf(other)[0] || 0)) {
       const [[start, end], subjects] = [periodOf(linked), subjectKey(linked.finding.about)];
@@ -104,7 +104,7 @@ function incidents(roots: readonly Linked[]): NonEmpty<Linked>[] {
     const incident = incidentOf.get(linked);
     return incident && incident.subjects.size >= minFoldSize(linked) ? incident : linked;
   };
-  return [...indexed(roots, keyOf).values()];
+  return [...groupBy(roots, keyOf).values()];
 }
 
 function subjectKey({ groups, topics, brokers, servers, clients, hosts }: About): string {

@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import type { FindingCode } from '../../contract/findings.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../request/timings.ts';
 import { type Interval, Intervals, interval } from '../inference/intervals.ts';
@@ -18,7 +18,7 @@ export interface Linked {
  */
 export function link(found: readonly Pick<Linked, 'rule' | 'finding'>[]): Linked[] {
   const all = found.map((each): Linked => ({ ...each, cause: null, symptoms: [] }));
-  const byCode = indexed(all, ({ rule }) => rule.code);
+  const byCode = groupBy(all, ({ rule }) => rule.code);
   const indexes = new Map<FindingCode, CausesBySubject>();
   const causesOf = (code: FindingCode) => interned(indexes, code, () => bySubject(byCode.get(code) ?? []));
   for (const symptom of all) {

@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
 import { type Message, message, messageText, plain } from '../../contract/message.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import { isGenericId, serviceKey } from '../../contract/service-name.ts';
@@ -154,7 +154,7 @@ const servedProfiles = derived(({ profiles }) => {
       Array.from(versions.keys(), (apiKey) => ({ profile, key: `${server} ${apiKey}` })),
     ),
   );
-  return indexed(all, ({ key }) => key);
+  return groupBy(all, ({ key }) => key);
 });
 
 /**

@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
 import { type Message, message, messageText, plain, term, typed } from '../../contract/message.ts';
@@ -66,7 +66,7 @@ export function hostsInBrief(all: readonly string[]): Message {
 
 /** The clients of each name in a list: of each service, or of each id if there are few. */
 function byName(all: readonly ClientOnHost[]): NonEmpty<ClientOnHost>[] {
-  const byId = indexed(all, ({ id }) => id);
+  const byId = groupBy(all, ({ id }) => id);
   return byId.size > MAX_UNFOLDED_IDS ? byServiceKey(all, ({ id }) => id) : [...byId.values()];
 }
 

@@ -5,7 +5,7 @@
 //
 // A sentence lists clients with `say.clients`, which folds them by their ids alone.
 
-import { indexed, interned, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupBy, interned, type NonEmpty, unique } from '../../base/collections.ts';
 import { visibleText } from '../../base/text/config-values.ts';
 import { type Message, message, typed } from '../../contract/message.ts';
 import { byServiceKey, isGenericId, KnownIds, serviceId, serviceKey, serviceName } from '../../contract/service-name.ts';
@@ -30,7 +30,7 @@ export interface Service<Item> {
 
 /** Groups items by the service of their client, in the order of their first items. */
 export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
-  const all = indexed(items, (item) => serviceOf(model, clientOf(item)));
+  const all = groupBy(items, (item) => serviceOf(model, clientOf(item)));
   return Array.from(all.values(), (same) => serviceFrom(model, same, clientOf, workOf(model, clientOf(same[0]))));
 }
 

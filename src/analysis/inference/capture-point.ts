@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../base/collections.ts';
+import { groupBy, unique } from '../../base/collections.ts';
 import { isLoopback } from '../../contract/address.ts';
 import type { CapturePoint } from '../../contract/capture-point.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -46,7 +46,7 @@ export const capturedBroker = derived((model): Broker | null => {
   const all = [...paths(model).values()];
   const remote = all.filter(({ host, server }) => host !== server.host);
   const [home, incoming = []] =
-    [...indexed(remote, ({ server }) => server.host)].find(([, to]) => to.some(({ host }) => host !== to[0].host)) ?? [];
+    [...groupBy(remote, ({ server }) => server.host)].find(([, to]) => to.some(({ host }) => host !== to[0].host)) ?? [];
   if (home === undefined) return null;
   const isLocal = (host: string) => host === home || (isLoopback(host) && !isLoopback(home));
   if (!all.every(({ host, server }) => isLocal(host) || isLocal(server.host))) return null;
@@ -63,7 +63,7 @@ export const capturePoint = derived((model): CapturePoint | null => {
   if (broker === null || broker.nodeId === null) return null;
   const lastStop = outages(model).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage) === broker);
   const groups = groupsSeenAt(model, broker);
-  const refusals = indexed(
+  const refusals = groupBy(
     failuresOf(model).filter(({ code, lastRequest }) => code === NOT_COORDINATOR && brokerAt(model, lastRequest.server) === broker),
     ({ group }) => group,
   );
@@ -108,6 +108,6 @@ const hostsWithSeveralClientHosts = derived((model) => {
     ...[...model.groups.members()].flatMap(({ request, lastRequest }) => [request, lastRequest]),
     ...committedOffsetsOf(model).flatMap(({ committer }) => committer ?? []),
   ];
-  const byHost = [...indexed(requests, ({ server }) => server.host)];
+  const byHost = [...groupBy(requests, ({ server }) => server.host)];
   return new Set(byHost.flatMap(([host, all]) => (all.some(({ client }) => client.host !== all[0].client.host) ? [host] : [])));
 });

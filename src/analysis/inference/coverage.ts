@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { message } from '../../contract/message.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
@@ -45,7 +45,7 @@ export function wouldShowResponse(model: Model, { server, endpoint, sentAt }: Re
  */
 export const wouldShowClosing = derived((model) => tcpConnections(model).some(({ hasBareSegment }) => hasBareSegment));
 
-const pathsByServer = derived((model) => indexed(pathFacts(model), ({ server }) => server));
+const pathsByServer = derived((model) => groupBy(pathFacts(model), ({ server }) => server));
 
 const oneWayPaths = derived((model) => {
   const paths = pathFacts(model);
@@ -110,10 +110,10 @@ function hasHole({ connections }: Model, endpoint: string, server: Server, [from
 /** For each server that ever responded, the periods in which its traffic was not captured. */
 export const uncapturedPeriods = derived((model) => {
   const { connections, servers } = model;
-  const connectionsWithHoles = indexed(connections.holes.connections(), ({ server }) => server);
-  const late = indexed(connections.late.values(), ({ request }) => request.server);
+  const connectionsWithHoles = groupBy(connections.holes.connections(), ({ server }) => server);
+  const late = groupBy(connections.late.values(), ({ request }) => request.server);
   const uncaptured = new Map<Server, Intervals<Interval>>();
-  for (const [server, silences] of indexed(servers.silences(), (each) => each.server)) {
+  for (const [server, silences] of groupBy(servers.silences(), (each) => each.server)) {
     if (servers.of(server).lastResponse === null) continue;
     const holes = new Intervals(connectionsWithHoles.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) =>
       interval(from, to),
@@ -141,7 +141,7 @@ export const uncapturedPeriods = derived((model) => {
 const capturedSpans = derived((model) => {
   const { captureSpans } = model.connections;
   const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
-  for (const [server, connections] of indexed(tcpConnections(model), (each) => each.server)) {
+  for (const [server, connections] of groupBy(tcpConnections(model), (each) => each.server)) {
     const seen = spanOf(connections);
     const { first, last } = spanOf([seen, captureSpans[seen.first.capture] ?? seen, captureSpans[seen.last.capture] ?? seen]);
     spans.set(server, { first: ifWithinAnother(model, first), last: ifWithinAnother(model, last) });

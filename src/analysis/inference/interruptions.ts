@@ -1,6 +1,6 @@
 // Finds the periods in which capturing stopped and later resumed. A request's wait ends at such a period, since its response may lie in it.
 
-import { countWhile, indexed, unique } from '../../base/collections.ts';
+import { countWhile, groupBy, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
@@ -90,7 +90,7 @@ function pausesHidingCloses(model: Model): Interval[] {
       .filter((pause) => elapsed(last, instantAt(pause[0])) < SILENCE_MILLIS && respondsAfter(model, server, pause))
       .map((pause) => ({ pause, broker }));
   });
-  return [...indexed(vanished, ({ pause }) => pause)].flatMap(([pause, all]) =>
+  return [...groupBy(vanished, ({ pause }) => pause)].flatMap(([pause, all]) =>
     all.some(({ broker }) => broker !== all[0].broker) ? [pause] : [],
   );
 }

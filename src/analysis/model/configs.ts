@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { ConfigSets } from '../../configs/config-set.ts';
 import {
   type ConfigChange,
@@ -237,7 +237,7 @@ export class Configs {
   #noteRecreations(): void {
     const { idChanges } = this.#topics;
     this.#idChangeCount = idChanges.size;
-    for (const [name, changes] of indexed(idChanges.values(), ({ topic }) => topic)) {
+    for (const [name, changes] of groupBy(idChanges.values(), ({ topic }) => topic)) {
       const resource = this.get(TOPIC, name);
       if (resource === undefined) continue;
       // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.

@@ -1,4 +1,4 @@
-import { indexed, maxOf } from '../../base/collections.ts';
+import { groupBy, maxOf } from '../../base/collections.ts';
 import { REPLACED_CONNECTION_SECONDS } from '../../limits.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { secondsOf } from './series.ts';
@@ -8,7 +8,7 @@ import { secondsOf } from './series.ts';
  */
 export function takeReplaced<Item>(byStream: Map<number, Item>, latestOf: (item: Item) => RequestInfo): Item[] {
   const all = Array.from(byStream, ([stream, item]) => ({ stream, item, request: latestOf(item) }));
-  const replaced = [...indexed(all, ({ request }) => `${request.client.serial} ${request.server}`).values()].flatMap((same) => {
+  const replaced = [...groupBy(all, ({ request }) => `${request.client.serial} ${request.server}`).values()].flatMap((same) => {
     const now = maxOf(same, ({ request }) => secondsOf(request.answeredAt));
     return same.filter(({ request }) => now - secondsOf(request.answeredAt) > REPLACED_CONNECTION_SECONDS);
   });

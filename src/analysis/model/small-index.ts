@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 
 /** Up to this many items are kept in a plain list, and searched linearly. */
 export const MOST_LISTED = 8;
@@ -22,7 +22,7 @@ export function itemsOf<Item>(index: SmallIndex<Item>): readonly Item[] {
 }
 
 export function indexOf<Item>(items: readonly Item[], keyOf: (item: Item) => number): SmallIndex<Item> {
-  return items.length > MOST_LISTED ? indexed(items, keyOf) : items;
+  return items.length > MOST_LISTED ? groupBy(items, keyOf) : items;
 }
 
 /** Adds an item. The caller must use the result in place of `index`. */

@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
 import { aclMembers } from '../../contract/access-words.ts';
 import { isoTime } from '../../contract/time.ts';
@@ -33,7 +33,7 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const { model } = scope;
   const { operations } = model;
   const facts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const byCluster = indexed(facts, ({ request }) => clusterIdOf(model, request.server));
+  const byCluster = groupBy(facts, ({ request }) => clusterIdOf(model, request.server));
   const rows = [...byCluster].flatMap(([clusterId, [{ request }]]) => {
     const { acls, quotas } = accessControlAt(model, request.server);
     const isChosen = (step: Period<unknown, unknown>) =>

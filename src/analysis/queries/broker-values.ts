@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import {
   type Cause,
   type ConfigChange,
@@ -66,8 +66,8 @@ export function* brokerRows(
     if (!options.scope.hasResource(resource)) continue;
     if (options.onlyChanges && changingKeys(resource).size === 0) continue;
     const descriptions = options.scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
-    const byBroker = grouped(descriptions, ({ server }) => history.servers.of(server).id);
-    for (const facts of [...byBroker, ...grouped(inLogOrder(resource.records), ({ log }) => log.clusterId)]) {
+    const byBroker = groupByFields(descriptions, ({ server }) => history.servers.of(server).id);
+    for (const facts of [...byBroker, ...groupByFields(inLogOrder(resource.records), ({ log }) => log.clusterId)]) {
       const view: View = { resource, facts, starts: null };
       const starts = startsOf(view, history, options);
       if (starts.size > 3) view.starts = starts;

@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import type { BrokerRow } from '../../contract/broker-rows.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes } from '../../request/instants.ts';
@@ -35,9 +35,9 @@ export class BrokerQuery {
   constructor(scope: Scope, nodes: NodeDetails, leaders: LeaderQuery) {
     const { model, filteredCounts } = scope;
     const logs = [...filteredCounts.volumes.traffic.topics()].flatMap((topic) => itemsOf(topic.logs));
-    this.listeners = indexed(nodes.listeners.values(), ({ nodeId, server }) => brokerWithId(model, nodeId, server));
-    this.disks = indexed(nodes.disks.values(), ({ request }) => brokerAt(model, request.server));
-    this.logs = indexed(
+    this.listeners = groupBy(nodes.listeners.values(), ({ nodeId, server }) => brokerWithId(model, nodeId, server));
+    this.disks = groupBy(nodes.disks.values(), ({ request }) => brokerAt(model, request.server));
+    this.logs = groupBy(
       logs.map((log) => withPartition(model, log, log.server)),
       ({ server }) => brokerAt(model, server),
     );
@@ -60,7 +60,7 @@ export class BrokerQuery {
       ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
     );
     this.#captured = new Set(connections.map(({ broker }) => broker));
-    const byCluster = indexed(nodes.listeners.values(), ({ server }) => clusterIdOf(model, server));
+    const byCluster = groupBy(nodes.listeners.values(), ({ server }) => clusterIdOf(model, server));
     this.#listings = new Map(Array.from(byCluster, ([clusterId, all]) => [clusterId, lastListed(all)]));
     this.#withLeaders = new Set(Array.from(this.led.keys(), (broker) => broker?.clusterId));
     this.#withReplicas = new Set(Array.from(this.preferred.keys(), (broker) => broker?.clusterId));

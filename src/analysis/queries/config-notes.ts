@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { caveatOf, ROLES } from '../../configs/caveats.ts';
 import type { Configured } from '../../configs/last-values.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
@@ -38,7 +38,7 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
   const { scope, onlyChanges } = options;
   const { model } = scope;
   const { servers } = model.configs.history;
-  const changesByResource = indexed(chosenChanges(scope), ({ resource }) => `${resource.type} ${resource.name}`);
+  const changesByResource = groupBy(chosenChanges(scope), ({ resource }) => `${resource.type} ${resource.name}`);
   for (const configured of configuredResources(model)) {
     const { resource, server } = configured;
     const ofAnyCluster = changesByResource.get(`${resource.type} ${resource.name}`) ?? [];

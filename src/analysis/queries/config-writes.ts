@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { type ConfigWrite, LOOK_BACK } from '../../configs/facts.ts';
 import { countUntil, isAccepted, isCreation } from '../../configs/writes.ts';
 import type { AlterationRow, CreatedRow } from '../../contract/rows.ts';
@@ -49,7 +49,7 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
 }
 
 const deletions = derived(({ operations, topics }) =>
-  indexed(operations.all(), (each) => (each.kind === 'topic-deleted' ? topics.name(each.topic) : null)),
+  groupBy(operations.all(), (each) => (each.kind === 'topic-deleted' ? topics.name(each.topic) : null)),
 );
 
 /** The `deleted` member, if the topic that `write` created was deleted again before the end of the selected time window. */

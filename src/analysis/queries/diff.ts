@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../base/collections.ts';
+import { groupByFields, unique } from '../../base/collections.ts';
 import type { ConfigEntry } from '../../configs/config-set.ts';
 import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
 import type { LastConfig } from '../../configs/last-values.ts';
@@ -188,7 +188,7 @@ function clustersOf({ model }: Side, descriptions: readonly ResourceDescription[
 
 function byBroker(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Map<string, Snapshot> {
   const idOf = ({ server }: ResourceDescription) => side.model.configs.history.servers.of(server).id;
-  return new Map(grouped(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(side, resource, group)]));
+  return new Map(groupByFields(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(side, resource, group)]));
 }
 
 function snapshotOf(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Snapshot {

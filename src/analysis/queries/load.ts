@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { groupBy, type NonEmpty, sumOf } from '../../base/collections.ts';
 import type { LoadMeasure, LoadRow } from '../../contract/load-row.ts';
 import { type Message, message, messageText, withMessages } from '../../contract/message.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
@@ -26,9 +26,9 @@ interface Share {
 
 /** The largest shares of each measure, by service and API. */
 export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
-  const byRole = indexed(filteredCounts.requests.requests.byClient.values(), ({ client }) => client.nodeId !== null);
+  const byRole = groupBy(filteredCounts.requests.requests.byClient.values(), ({ client }) => client.nodeId !== null);
   const [followers = [], loads = []] = [byRole.get(true), byRole.get(false)];
-  const all = [...indexed(loads, ({ client }) => serviceOf(model, client)).values()];
+  const all = [...groupBy(loads, ({ client }) => serviceOf(model, client)).values()];
   return MEASURES.flatMap((measure) => {
     const [total = 0, replication = 0] = [loads, followers].map((each) =>
       sumOf([...amountsByApi(each, measure).values()], (amount) => amount),

@@ -1,7 +1,7 @@
 // What failed in a capture, but is in no finding: errors that are not routine, and failed connection attempts. These are plain facts, and
 // name no cause.
 
-import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
 import type { FailureRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
@@ -68,9 +68,9 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
       outageBehindFailure(model, episode) === undefined &&
       !coverages.some((isCovered) => isCovered(episode)),
   );
-  return grouped(inOrder(others), ({ request, code, broker }) => [broker.clusterId, request.apiKey, code])
+  return groupByFields(inOrder(others), ({ request, code, broker }) => [broker.clusterId, request.apiKey, code])
     .flatMap((alike) => {
-      const byClient = grouped(alike, ({ request: { client } }) => client.nodeId !== null || client.id);
+      const byClient = groupByFields(alike, ({ request: { client } }) => client.nodeId !== null || client.id);
       return byClient.length > MAX_SEPARATE_CLIENTS ? [alike] : byClient;
     })
     .map((alike) => {
@@ -89,7 +89,7 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
 /** Returns a test of whether a finding is about an error, or is of that time and names its code, and its client or group. */
 function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
   const named = found.flatMap(({ linked: { finding } }) => (finding.about.errors ?? []).map((code) => ({ code, finding })));
-  const byCode = indexed(named, ({ code }) => code);
+  const byCode = groupBy(named, ({ code }) => code);
   const subjects = new Set(found.flatMap(({ linked: { finding } }) => (finding.about.errors?.length && finding.subjects) || []));
   return (failure) => {
     if (subjects.has(failure)) return true;
@@ -105,7 +105,7 @@ export function leaderChangeCoverage(model: Model, found: readonly Found[]): (fa
   const changes = found.flatMap(({ linked: { rule, finding } }) =>
     rule.code === 'leader-changed' ? (finding.about.topics ?? []).map(({ likely }) => ({ topic: likely, finding })) : [],
   );
-  const byTopic = indexed(changes, ({ topic }) => topic);
+  const byTopic = groupBy(changes, ({ topic }) => topic);
   const ofCoordinators = changes.filter(({ topic }) => coordinatorTopics.has(topic.name));
   return (failure) => {
     const { code, topic, broker, request, first } = failure;
@@ -163,7 +163,7 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   // A connection without a request has no client id, topic or API that a filter could match.
   if (filter !== null && !filter.isNetworkOnly) return [];
   // A connection can last longer than its finding, so a time range may leave out the finding but not the connection.
-  const byServer = indexed(
+  const byServer = groupBy(
     linkedFindings(model).flatMap(({ finding }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
     ({ server }) => server,
   );
@@ -174,7 +174,7 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   const others = [...failedConnections(model)].filter(
     (each) => scope.hasOccurrence({ ...each, server: each.server.address }) && !isCovered(each),
   );
-  return grouped(others, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((alike) => ({
+  return groupByFields(others, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((alike) => ({
     ...spanOf(alike.map(({ first }) => first)),
     error: null,
     outcome: alike[0].outcome,

@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../base/collections.ts';
+import { groupBy, unique } from '../../base/collections.ts';
 import type { PathDirectionMembers, PathRow } from '../../contract/path-row.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import { faultKinds, pathFaults } from '../inference/network/path-faults.ts';
@@ -9,7 +9,7 @@ import { bytesOverTime } from './over-time.ts';
 /** One row for each network path, the worst first: by kind of fault, then by share of lost segments, then by bytes. */
 export function* pathRows(scope: Scope): Generator<PathRow> {
   const { model, span } = scope;
-  const faults = indexed(
+  const faults = groupBy(
     pathFaults(model).flatMap((fault) => fault.paths.map((path) => ({ path, kind: fault.kind }))),
     ({ path }) => path,
   );

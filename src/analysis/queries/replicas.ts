@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { ReplicaRow } from '../../contract/broker-rows.ts';
 import { parseIsoTime } from '../../contract/time.ts';
 import { compareTimes, elapsed, isAfter, leastElapsed } from '../../request/instants.ts';
@@ -39,7 +39,7 @@ export class ReplicaQuery {
     this.#scope = scope;
     this.#details = details;
     this.#leaders = leaders;
-    this.#logs = indexed(details.logs.values(), ({ event }) => inPartition(model, event).partition);
+    this.#logs = groupBy(details.logs.values(), ({ event }) => inPartition(model, event).partition);
     this.#reassignments = new Map(Array.from(details.reassignments.values(), (each) => [inPartition(model, each).partition, each]));
   }
 

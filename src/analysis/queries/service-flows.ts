@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../base/collections.ts';
+import { groupBy, sumOf } from '../../base/collections.ts';
 import type { Flow } from '../entities/topics.ts';
 import { byServiceInTopic, isWorthFolding, type Service } from '../findings/services.ts';
 import type { Model } from '../model/model.ts';
@@ -22,7 +22,7 @@ export function flowsByService(model: Model, flows: readonly Flow[], most: numbe
     // The principal of a connection that began before the capture is unknown.
     const hasSeveralPrincipals = new Set(items.flatMap(({ principal }) => principal ?? [])).size > 1;
     const isDominant = (flow: Flow) => canDominate && flow.records >= DOMINANT_SHARE * records;
-    const alike = indexed(items, (flow) => `${isDominant(flow)} ${outcomeOf(flow)} ${hasSeveralPrincipals && flow.principal}`);
+    const alike = groupBy(items, (flow) => `${isDominant(flow)} ${outcomeOf(flow)} ${hasSeveralPrincipals && flow.principal}`);
     return alike.size === 1 ? service : [...alike.values()].flatMap((same) => byServiceInTopic(model, same, clientOf));
   });
   const bytesOf = ({ items }: Service<Flow>) => sumOf(items, ({ bytes }) => bytes);

@@ -2,7 +2,7 @@
 // is still being read. This file assembles the rows of `summary`. `traffic.ts`, `timeline.ts` and `diff.ts` serve the commands of those
 // names, `profiles/` describes each client, and `overview/` prepares the page of `report`.
 
-import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
 import { message, messageText, plain, typed, withMessages } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { ApiRow, CaptureRow, ClientRow, RefusalRow, SummaryRow } from '../../contract/rows.ts';
@@ -82,7 +82,7 @@ function captureRow(model: Model, record: SummaryRecord, { totals }: TrafficQuer
 }
 
 function apiRows(scope: Scope): ApiRow[] {
-  const overdue = indexed(
+  const overdue = groupBy(
     requestsOverdue(scope.model).filter((request) => scope.hasRequest(request)),
     ({ apiKey }) => apiKey,
   );
@@ -108,13 +108,13 @@ function apiRows(scope: Scope): ApiRow[] {
 
 /** One row for each client id. The busiest minute, and whether that is a storm, are those of one cluster, as in the finding. */
 function clientRows({ model, filteredCounts }: Scope, seconds: number | null, packets: PacketNames, isFolded = false): ClientRow[] {
-  const byId = [...indexed(filteredCounts.requests.requests.configClients, ([clientId]) => clientId)].map(([id, entries]) => {
+  const byId = [...groupBy(filteredCounts.requests.requests.configClients, ([clientId]) => clientId)].map(([id, entries]) => {
     const inClusters = entries.map(([, client]) => client);
     return { id, inClusters, row: clientRow(id, inClusters, seconds, packets) };
   });
   // People get one row for each service. An instance with a storm keeps its own.
   const foldsServices = isFolded && isWorthFolding(model, byId.length, MAX_UNFOLDED_CLIENTS);
-  const rows = Array.from(indexed(byId, (each) => (foldsServices && !each.row.storm ? serviceKey(each.id) : each)).values(), (same) => {
+  const rows = Array.from(groupBy(byId, (each) => (foldsServices && !each.row.storm ? serviceKey(each.id) : each)).values(), (same) => {
     if (same.length === 1) return same[0].row;
     const instances = same.map(({ id }) => ({ id, host: '' })) as NonEmpty<ClientOnHost>;
     const [service, pattern] = [countedServiceId(instances, knownIds(model)), serviceId(instances, knownIds(model))];
@@ -134,7 +134,7 @@ function clientRow(clientId: string | null, inClusters: readonly ConfigClient[],
   const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>
     sumOf(inClusters, (client) => client[member]);
   const all = <Item>(itemsOf: (client: ConfigClient) => readonly Item[]) =>
-    grouped(inClusters.flatMap(itemsOf), (item) => item).map(([item]) => item);
+    groupByFields(inClusters.flatMap(itemsOf), (item) => item).map(([item]) => item);
   const software = all((client) => client.software);
   const versions = all((client) => Object.keys(client.versions));
   const [first] = all((client) => (client.first ? [client.first] : [])).sort(compareTimes);
@@ -172,7 +172,7 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
     resource,
     code,
   ];
-  return grouped(refused, keyOf).map((episodes) => {
+  return groupByFields(refused, keyOf).map((episodes) => {
     const [{ request, resource, code, details }] = episodes;
     const { typeName, name } = resource as NamedResource;
     const { first, last } = spanOf(episodes);
@@ -227,7 +227,7 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
   const { foreign, tls } = scope.model.connections;
   for (const { at, ...members } of foreign.all().map((each) => (each.protocol === 'TLS' ? oriented(scope.model, each) : each)))
     if (scope.hasOccurrence({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
-  const listeners = grouped(tls.values(), ({ facts }) => tlsKey(oriented(scope.model, facts))).map((alike) => ({
+  const listeners = groupByFields(tls.values(), ({ facts }) => tlsKey(oriented(scope.model, facts))).map((alike) => ({
     facts: oriented(scope.model, alike[0].facts),
     connections: sumOf(alike, ({ connections }) => connections),
     decrypted: sumOf(alike, ({ decrypted }) => decrypted),

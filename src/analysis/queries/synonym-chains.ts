@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import type { ConfigResource, ResourceDescription } from '../../configs/facts.ts';
 import type { Moment } from '../../configs/level.ts';
 import type { Synonym } from '../../configs/synonyms.ts';
@@ -25,11 +25,11 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
         const read = allDescriptions(resource).filter(
           ({ last, configs }) => scope.hasPacket(last) && configs.get(key)?.isSensitive === false,
         );
-        const chains = grouped(read, ({ server }) => servers.of(server).id).map((ofBroker) => ({
+        const chains = groupByFields(read, ({ server }) => servers.of(server).id).map((ofBroker) => ({
           server: ofBroker[0].server,
           chain: chainOf(resource, key, ofBroker.at(-1) as ResourceDescription, scope),
         }));
-        const agree = grouped(chains, ({ chain }) => chain).length === 1;
+        const agree = groupByFields(chains, ({ chain }) => chain).length === 1;
         for (const { server, chain } of agree ? chains.slice(0, 1) : chains) {
           if (chain[0] === undefined || (onlySet && isDefaultConfig(type, chain[0]))) continue;
           yield {

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../base/collections.ts';
 import { messageText, withMessages } from '../../contract/message.ts';
 import type { CaptureRow } from '../../contract/rows.ts';
 import type { ServiceFlowRow, ServiceTopicRow } from '../../contract/service-rows.ts';
@@ -73,7 +73,7 @@ export class TrafficQuery {
     this.#shareOffsets = shareOffsetsIn(model, filteredCounts.offsets.shares).filter(
       ({ topic, group, request }) => this.#isChosen(topic, group) && tookPart(group, request.server),
     );
-    this.#deliveries = indexed(shareDeliveriesIn(model, filteredCounts.volumes.shares), flowKey);
+    this.#deliveries = groupBy(shareDeliveriesIn(model, filteredCounts.volumes.shares), flowKey);
     this.#lag = new LagQuery(scope);
     this.#leaders = new LeaderQuery(scope);
   }
@@ -98,7 +98,7 @@ export class TrafficQuery {
   *screenRows(): Generator<TrafficRow> {
     yield* this.topics();
     for (const ofTopic of this.#flowsByTopic()) {
-      for (const [role, flows] of indexed(ofTopic, (flow) => flow.role)) {
+      for (const [role, flows] of groupBy(ofTopic, (flow) => flow.role)) {
         const services = role === 'follower' ? null : flowsByService(this.#model, flows, SHOWN_FLOWS);
         yield* services?.map((service) => this.#serviceRow(service)) ?? this.flows(flows);
       }
@@ -200,10 +200,10 @@ export class TrafficQuery {
     const { volumes, offsets } = this.#scope.filteredCounts;
     const read = new Set(this.#scope.filter && this.#offsets.map(({ topic }) => topic));
     const chosen = [...logsOf(this.#model, volumes.traffic).values()].filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
-    const losses = indexed(lossesIn(this.#scope), ({ partition }) => partition);
+    const losses = groupBy(lossesIn(this.#scope), ({ partition }) => partition);
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
     const volume = (log: PartitionLog) => log.bytesProduced || log.bytesConsumed || written(log);
-    const topics = [...indexed(chosen, ({ topic }) => topic).values()];
+    const topics = [...groupBy(chosen, ({ topic }) => topic).values()];
     for (const logs of largestFirst(topics, (each) => sumOf(each, volume))) {
       const all = sumOf(logs, written);
       for (const log of logs.sort(
@@ -237,7 +237,7 @@ export class TrafficQuery {
   }
 
   *groups(most?: number): Generator<GroupRow> {
-    const groups = grouped(this.#offsets, (each) => [each.group.serial, each.topic.serial, isCommitted(each)]);
+    const groups = groupByFields(this.#offsets, (each) => [each.group.serial, each.topic.serial, isCommitted(each)]);
     const resumedAfter = (offsets: NonEmpty<Offset>) =>
       offsets.every(isCommitted) && offsets.length >= (offsets[0].topic.partitionCount ?? 0)
         ? offsetsBeforeResumption(this.#model, offsets)
@@ -291,7 +291,7 @@ export class TrafficQuery {
 
   #flowsByTopic(): NonEmpty<Flow>[] {
     const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
-    return largestFirst([...indexed(this.#flows, ({ topic }) => topic).values()], volume);
+    return largestFirst([...groupBy(this.#flows, ({ topic }) => topic).values()], volume);
   }
 
   #isChosen(topic: Topic, group: Group | null): boolean {

@@ -1,4 +1,4 @@
-import { grouped, indexed } from '../../base/collections.ts';
+import { groupBy, groupByFields } from '../../base/collections.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import { listsAllKeys } from '../../configs/completeness.ts';
 import type { ConfigEntry, ConfigSet, ConfigSets } from '../../configs/config-set.ts';
@@ -37,7 +37,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
   return {
     DescribeConfigs({ request, requestBody, responseBody, decoded }, model) {
       if (requestBody === null || responseBody === null || decoded.status !== 'complete') return;
-      const byKeys = indexed(
+      const byKeys = groupBy(
         requestBody.resources.filter(({ configurationKeys }) => configurationKeys?.length),
         idOf,
       );
@@ -129,7 +129,9 @@ function readWrite(): ExchangeHook<'AlterConfigs' | 'IncrementalAlterConfigs' | 
     const altered = response && partialViewOf<'AlterConfigsResponse'>(response).responses;
     const createdTopics = response && partialViewOf<'CreateTopicsResponse'>(response).topics;
     // Results may come in any order, and a resource may be named twice.
-    const results = new Map(grouped((altered ?? createdTopics ?? []) as Written[], idOf).map((group) => [idOf(group[0]), group.reverse()]));
+    const results = new Map(
+      groupByFields((altered ?? createdTopics ?? []) as Written[], idOf).map((group) => [idOf(group[0]), group.reverse()]),
+    );
     let layout: TopicLayout | null = null;
     for (const written of (resources ?? topics ?? []) as Written[]) {
       const resource = resourceOf(written);

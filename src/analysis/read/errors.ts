@@ -1,4 +1,4 @@
-import { grouped, indexed } from '../../base/collections.ts';
+import { groupBy, groupByFields } from '../../base/collections.ts';
 import { textAt } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
@@ -100,14 +100,14 @@ function readErrors(
   statistics.errors++;
   if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
   let isFirst = true;
-  for (const alike of indexed(results, ({ code }) => code).values()) {
+  for (const alike of groupBy(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
     if (redirects.has(code) && counts === model) model.servers.redirected(request);
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (isRoutineError(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
     const asked = detailsOf(exchange, code, struct !== bodyEntry(response));
-    for (const same of grouped(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
+    for (const same of groupByFields(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
       const [{ resource, struct: holder }] = same;
       const message = messageIn(response, holder);
       const partitions = same.map(({ partition }) => partition);

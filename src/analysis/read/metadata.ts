@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
@@ -71,7 +71,7 @@ export const partitionStates: Handler = {
   Metadata(exchange, model) {
     const { request, responseBody } = exchange;
     const listed = responseBody?.brokers ?? [];
-    const byAddress = indexed(listed, ({ host, port }) => endpointOf(host, port));
+    const byAddress = groupBy(listed, ({ host, port }) => endpointOf(host, port));
     const { sharedAddresses } = model.bootstraps;
     for (const [address, same] of byAddress)
       if (same.length > 1)

@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { PageSteps, StepRow } from '../../contract/step-row.ts';
 import { clientKey } from '../../contract/step-words.ts';
 import { isoTime } from '../../contract/time.ts';
@@ -15,7 +15,7 @@ const ROW_CHARACTERS = 300;
 export function pageSteps(tracer: Tracer, model: Model): PageSteps {
   // Use one unnamed capture, because the page must not contain file paths.
   const all = stepRows(tracer, model, new PacketNames(['']));
-  const turns = [...indexed(all, clientKey).values()].flatMap((steps) => steps.map((step, turn) => ({ step, turn })));
+  const turns = [...groupBy(all, clientKey).values()].flatMap((steps) => steps.map((step, turn) => ({ step, turn })));
   const kept = new Set<StepRow>();
   let room = MAX_PAGE_STEP_TEXT;
   for (const { step } of turns.sort((one, other) => one.turn - other.turn)) {

@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import { countText, durationText, many } from '../../base/text/quantities.ts';
 import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
@@ -65,7 +65,7 @@ function arrow(request: string, response: string): string {
 
 /** The requests of a step, grouped by response. A response's detail is left out if it repeats that of the first response. */
 function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boolean): string {
-  const alike = grouped(descriptions.values(), ({ response }) => phraseText(response));
+  const alike = groupByFields(descriptions.values(), ({ response }) => phraseText(response));
   const shown = alike.slice(0, SHOWN_REQUESTS).map((same, index) => {
     const [{ response }] = same;
     const result = index > 0 && response.detail === alike[0]?.[0].response.detail ? response.text : phraseText(response);

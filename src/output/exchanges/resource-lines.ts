@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { visibleText } from '../../base/text/config-values.ts';
 import { countText, many, plural } from '../../base/text/quantities.ts';
 import { caveatOf } from '../../configs/caveats.ts';
@@ -44,7 +44,7 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: View
   if (resource.error !== null) return errorLines(resource, view);
   const hasNews = differences.length > 0 || endedError !== null;
   if (!hasNews && listing === 'differences') return [];
-  const differing = indexed(differences, ({ key }) => key);
+  const differing = groupBy(differences, ({ key }) => key);
   const configs = resource.configs.filter(({ key, isChosen }) => isChosen || differing.has(key));
   const isFiltered = configs.length < resource.configs.length;
   if (!hasNews && isFiltered && configs.length === 0 && isWhole(resource)) return [];
@@ -128,7 +128,7 @@ function countSuffix({ configCount }: ShownResource, configs: readonly ShownConf
 function legendSuffix(configs: readonly ShownConfig[]): string {
   // A broker's own default comes from its properties file.
   const overrides = configs.filter(isOverride).map(({ origin }) => (origin === 'dynamic' ? origin : 'static'));
-  const counts = [...indexed(overrides.sort(), (origin) => origin)].map(([origin, { length }]) => `${countText(length)} ${origin}`);
+  const counts = [...groupBy(overrides.sort(), (origin) => origin)].map(([origin, { length }]) => `${countText(length)} ${origin}`);
   return overrides.length === 0 ? '' : `; ${OVERRIDE_MARK} marks ${counts.join(' and ')} ${plural(overrides.length, 'override')}`;
 }
 
@@ -155,7 +155,7 @@ function absentKeysText(keys: readonly string[], { type, configs }: ShownResourc
   const present = new Set(configs.map(({ key }) => key));
   const absent = keys.filter((key) => !present.has(key));
   const parts = Array.from(
-    indexed(absent, (key) => misplacedText(type, key)),
+    groupBy(absent, (key) => misplacedText(type, key)),
     ([reason, alike]) => `${alike.map(visibleText).join(', ')}${reason === null ? '' : ` (${alike.length > 1 ? 'each ' : ''}${reason})`}`,
   );
   return absent.length === 0 ? '' : `asked for, but not in the response: ${parts.join('; ')}`;

@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../base/collections.ts';
+import { groupBy, interned } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import { absenceText } from '../../contract/reasons.ts';
@@ -35,7 +35,7 @@ export function resultLines(decoded: DecodedExchange, listing: Listing, news: Ne
 /** The resources of a DescribeConfigs response. They are read one by one, so that the configs of a large one are never all in memory. */
 export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets: boolean): Generator<ResourceFacts> {
   const asked = askedKeys(decoded);
-  const differencesOf = indexed(news.differences, ({ resource }) => resource);
+  const differencesOf = groupBy(news.differences, ({ resource }) => resource);
   const absence = absenceOf(decoded);
   for (const resource of shownResources(decoded, showSecrets)) {
     const { title } = resource;

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { visibleText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText, many } from '../../base/text/quantities.ts';
@@ -116,9 +116,9 @@ export class SeenChanges {
 
   /** Resources with the same changes, which they mostly inherit from a broker, share one entry. So do the loggers of one broker. */
   #changeEntries(): Entry[] {
-    const byConfig = grouped(this.#histories.values(), ({ resource, key }) => [resource, key]);
+    const byConfig = groupByFields(this.#histories.values(), ({ resource, key }) => [resource, key]);
     const distinct = byConfig.flatMap((onePerServer) => {
-      const variants = grouped(onePerServer, (history) => [history.cluster ?? 0, valuesOf(history)]);
+      const variants = groupByFields(onePerServer, (history) => [history.cluster ?? 0, valuesOf(history)]);
       return variants.map((variant) => {
         const mayBeSeveralClusters = this.#hasSeveralClusters || (variant.length > 1 && variant.some(({ cluster }) => cluster === null));
         const mayDiffer = variant[0].isOfOneBroker && variant.length < this.#servers.size;
@@ -127,7 +127,7 @@ export class SeenChanges {
         return { ...variant[0], where, hasOthers: where !== '' && variant.length > 1 };
       });
     });
-    const entries = grouped(distinct, (history) => [
+    const entries = groupByFields(distinct, (history) => [
       history.isLogger ? [history.resource, history.steps] : history.key,
       history.where,
       valuesOf(history),
@@ -148,7 +148,7 @@ export class SeenChanges {
     const listed = [...this.#disagreements.values()].filter(({ resource, key, reports }) =>
       [...reports.values()].some(({ value }) => !inChanges.has(JSON.stringify([resource, key, value]))),
     );
-    return sharedLast(grouped(listed, ({ key, reports }) => [key, ...reports.keys()])).map((same) => {
+    return sharedLast(groupByFields(listed, ({ key, reports }) => [key, ...reports.keys()])).map((same) => {
       const [{ key, reports }] = same;
       const texts = Array.from(reports, ([text, { number }], index) => (index < LISTED_REPORTS ? `${text} in #${number}` : 'and more'));
       return [`${resourcesText(same)}: ${key}`, texts.map(nonBreaking).join(', ')];

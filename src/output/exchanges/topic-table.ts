@@ -1,7 +1,7 @@
 // Most topics of a cluster have one of a few overrides, and all repeat the values that they inherit from the broker. With many topics,
 // the table has a row for each value instead of each topic.
 
-import { indexed, interned, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { groupBy, interned, type NonEmpty, sumOf } from '../../base/collections.ts';
 import { countText, many } from '../../base/text/quantities.ts';
 import type { ShownConfig } from '../../configs/recent/shown-config.ts';
 import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
@@ -123,7 +123,7 @@ export class TopicTable {
       lines.push(...heading(lead + topicsText(others, room, view)));
     }
     if (this.#inherited.size + this.#defaults.size > 0) {
-      const byKey = indexed(inherited, ({ row }) => row.key);
+      const byKey = groupBy(inherited, ({ row }) => row.key);
       const isCommon = ({ row: { key } }: Value) => byKey.get(key)?.length === 1 && !this.#defaults.has(key);
       const lead = (value: Value) => (isCommon(value) ? null : value.row.source && `${value.row.source}; `);
       lines.push(...heading(`Inherited from the broker${this.#withOverrides.size > 0 ? ', unless overridden' : ''}`));
@@ -141,7 +141,7 @@ export class TopicTable {
 
 /** The values by key, the most common first. If there are too many, the keys with the most values have their rarer ones in one row. */
 function shortened(all: ReadonlyMap<string, Value>, { full }: View): Value[] {
-  const keys = [...indexed(all.values(), ({ row }) => row.key)].sort(([one], [other]) => (one < other ? -1 : 1));
+  const keys = [...groupBy(all.values(), ({ row }) => row.key)].sort(([one], [other]) => (one < other ? -1 : 1));
   let rowsPerKey = full ? all.size : MAX_ROWS;
   while (!full && rowsPerKey > 1 && sumOf(keys, ([, { length }]) => Math.min(length, rowsPerKey)) > MAX_ROWS) rowsPerKey--;
   return keys.flatMap(([, ofKey]) => {

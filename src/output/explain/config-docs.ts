@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import { meaningOf } from '../../base/text/config-values.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import {
@@ -35,7 +35,7 @@ export function configPage(name: string, width: number | null, theme: Theme): st
   const columns = width === null ? Number.POSITIVE_INFINITY : Math.max(Math.min(width, MAX_COLUMNS), LABEL_COLUMNS + MIN_TEXT_COLUMNS);
   // The topic config comes first, because its description also explains the broker config that is its default.
   const topicFirst = keys.toSorted((one, other) => Number(other.owner === 'topic') - Number(one.owner === 'topic'));
-  const parts = grouped(topicFirst, (key) => [describeKey(key)?.text, factsOf(key)]).map((alike) => {
+  const parts = groupByFields(topicFirst, (key) => [describeKey(key)?.text, factsOf(key)]).map((alike) => {
     const [key] = alike;
     const clients = alike.map(({ owner }) => clientNames[owner]).join(', ');
     const kind = isClientKey(key) ? `a client config (Java ${clients})` : `a ${key.owner} config${ofListener ? ' for one listener' : ''}`;
@@ -80,7 +80,7 @@ function factsOf(key: ConfigKey): Record<string, readonly string[]> {
  * log.retention.check.interval.ms`.
  */
 function dependencyTexts(key: ConfigKey): string[] {
-  return grouped(describeKey(key)?.dependsOn ?? [], ({ owner }) => owner).map((keys, line) => {
+  return groupByFields(describeKey(key)?.dependsOn ?? [], ({ owner }) => owner).map((keys, line) => {
     const [{ owner }] = keys;
     return (line === 0 && owner === key.owner ? '' : `the ${owner}'s `) + keys.map(({ name }) => name).join(', ');
   });

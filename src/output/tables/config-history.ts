@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { loggersText } from '../../configs/loggers.ts';
 import { type Change, isReload } from '../../configs/wording.ts';
 import { hostOf } from '../../contract/address.ts';
@@ -28,15 +28,15 @@ export type Line = { readonly changes: NonEmpty<HistoryRow> } | { readonly event
  * time.
  */
 export function configHistories(rows: readonly HistoryRow[], events: readonly TopicEventRow[]): ConfigHistory[] {
-  const byTopic = indexed(events, resourceId);
+  const byTopic = groupBy(events, resourceId);
   const eventsOf = (row: HistoryRow) => byTopic.get(resourceId(row)) ?? [];
-  const single = grouped(datedByRequests(rows), ({ clusterId, resourceType, resourceName, key }) => [
+  const single = groupByFields(datedByRequests(rows), ({ clusterId, resourceType, resourceName, key }) => [
     clusterId,
     resourceType,
     resourceName,
     key,
   ]);
-  const alike = grouped(single, (steps) => [
+  const alike = groupByFields(single, (steps) => [
     eventsOf(steps[0]).map(({ isDeletion, time }) => [isDeletion, time]),
     steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter }) => {
       const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
@@ -91,7 +91,7 @@ export function otherEvents(events: readonly TopicEventRow[], changes: readonly 
 
 /** Inserts lines of events among lines of changes, by time. The changes keep their order, which is that of their effect. */
 export function withEvents(lines: readonly NonEmpty<HistoryRow>[], events: readonly TopicEventRow[]): Line[] {
-  const ofRequests = grouped(events, ({ isDeletion, capture, packet, time }) => [isDeletion, capture, packet, time]);
+  const ofRequests = groupByFields(events, ({ isDeletion, capture, packet, time }) => [isDeletion, capture, packet, time]);
   const isBefore = ([one]: NonEmpty<Entry>, [other]: NonEmpty<Entry>) => (timeOf(one) ?? '') < (timeOf(other) ?? '');
   ofRequests.sort((one, other) => Number(isBefore(other, one)) - Number(isBefore(one, other)));
   const all: Line[] = [];
@@ -136,11 +136,11 @@ export const NAMED_DELETES = 3;
  * have been set, which is typical of a reconciler's first run. Resources share a line only if the same requests wrote the same to each.
  */
 export function foldedLines(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[] {
-  return [...indexed(rows, foldOf)].flatMap(([id, fold]) => {
+  return [...groupBy(rows, foldOf)].flatMap(([id, fold]) => {
     if (id === null || (fold[0].effect === 'none' ? fold.length === 1 : unique(fold, ({ key }) => key).length <= NAMED_DELETES)) return [];
     const writesOf = (ofResource: NonEmpty<HistoryRow>) =>
       ofResource.map(({ resourceType, key, by: [cause] }) => [resourceType, key, cause?.op, cause?.capture, cause?.packet]);
-    return grouped(grouped(fold, resourceId), writesOf).map((alike) => alike.flat() as NonEmpty<HistoryRow>);
+    return groupByFields(groupByFields(fold, resourceId), writesOf).map((alike) => alike.flat() as NonEmpty<HistoryRow>);
   });
 }
 

@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import type { Cells } from './cells.ts';
 import { listedResource, type ResourceLister } from './row-words.ts';
@@ -15,7 +15,7 @@ export function configId({
 
 /** One line for each key and note; no table if there are no notes. */
 export function noteTables(notes: readonly ConfigNoteRow[], list: ResourceLister, cells: Cells): Table[] {
-  const rows = grouped(notes, ({ key, text }) => [key, text]).map((alike) => [
+  const rows = groupByFields(notes, ({ key, text }) => [key, text]).map((alike) => [
     cells.plain(alike[0].key),
     cells.subject(list(alike.map((row) => listedResource(row, row.clusterId ? ` of cluster ${row.clusterId}` : '')))),
     cells.notable(alike[0].text),

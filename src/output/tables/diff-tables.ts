@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import { describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { exactPattern } from '../../contract/exact-pattern.ts';
 import { resourceText } from '../../contract/resource-text.ts';
@@ -32,8 +32,10 @@ function differencesText(rows: readonly DifferenceRow[], printer: TablePrinter, 
       rows: rows.map((row) => [cells.subject(nameOf(row)), ...differenceCells(row, cells)]),
     });
   }
-  const resources = grouped(rows, ({ resourceType, resourceName }) => [resourceType, resourceName]);
-  const alike = grouped(resources, (differences) => differences.map(({ key, left, right }) => [key, ...[left, right].map(contentOf)]));
+  const resources = groupByFields(rows, ({ resourceType, resourceName }) => [resourceType, resourceName]);
+  const alike = groupByFields(resources, (differences) =>
+    differences.map(({ key, left, right }) => [key, ...[left, right].map(contentOf)]),
+  );
   const tables = alike.map((group) =>
     printer.print({
       title: listText(group.map(([first]) => nameOf(first))),

@@ -1,4 +1,4 @@
-import { grouped, isNonEmpty, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { groupByFields, isNonEmpty, type NonEmpty, sumOf } from '../../base/collections.ts';
 import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
 import { type ServiceFlowRow, type ServiceTopicRow, SHOWN_FLOWS } from '../../contract/service-rows.ts';
 import type { Deliveries, FlowRow, PartitionRow, TopicMembers, TopicRow, TrafficRow } from '../../contract/traffic-rows.ts';
@@ -53,7 +53,7 @@ export function* showAllTraffic(
       topic: () => topicTable(ofType(part, 'topic'), cells),
       flow: () =>
         flowTable(
-          grouped(ofType(part, 'flow'), topicText).map((flows) => ({ flows, hidden: [] })),
+          groupByFields(ofType(part, 'flow'), topicText).map((flows) => ({ flows, hidden: [] })),
           [{ heading: '', cell: ({ flow }) => (flow ? errorsCell(flow, cells) : null) }],
           cells,
         ),
@@ -152,10 +152,10 @@ function largestFlowTables(all: readonly FlowRow[], topics: readonly TopicRow[],
   const ranks = new Map(topics.map((row, rank) => [topicText(row), rank]));
   const rankOf = (row: FlowRow) => ranks.get(topicText(row)) ?? topics.length;
   const failing = new Set(clients.filter(hasErrors).slice(0, SHOWN_FLOWS));
-  const byTopic = grouped(clients.length > 0 ? clients : all, topicText).sort(([one], [other]) => rankOf(one) - rankOf(other));
+  const byTopic = groupByFields(clients.length > 0 ? clients : all, topicText).sort(([one], [other]) => rankOf(one) - rankOf(other));
   const shown = byTopic.flatMap((own): TopicFlows[] => {
     const rank = rankOf(own[0]);
-    const largest = new Set(rank < MAX_TOPICS ? grouped(own, ({ role }) => role).flatMap(largestThatFit) : []);
+    const largest = new Set(rank < MAX_TOPICS ? groupByFields(own, ({ role }) => role).flatMap(largestThatFit) : []);
     const isShown = (flow: FlowRow) => largest.has(flow) || failing.has(flow);
     const flows = own.filter(isShown);
     return isNonEmpty(flows) ? [{ total: topics[rank], flows, hidden: own.filter((flow) => !isShown(flow)) }] : [];
@@ -231,7 +231,9 @@ interface FlowLine {
 
 /** Names the clients of one topic's flows. Those that share an id get their host too. */
 function clientNamer(flows: readonly FlowRow[]): (flow: FlowRow | ServiceFlowRow) => string {
-  const ambiguous = new Set(grouped(flows, ({ role, clientId }) => [role, clientId]).flatMap((same) => (same.length > 1 ? same : [])));
+  const ambiguous = new Set(
+    groupByFields(flows, ({ role, clientId }) => [role, clientId]).flatMap((same) => (same.length > 1 ? same : [])),
+  );
   return (flow) => ('service' in flow ? flow.service : clientText(flow.clientId) + (ambiguous.has(flow) ? ` at ${flow.client}` : ''));
 }
 

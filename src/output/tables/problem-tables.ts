@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../base/collections.ts';
+import { groupByFields, unique } from '../../base/collections.ts';
 import { countText } from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
 import { OTHER_FAILURES } from '../../contract/description.ts';
@@ -50,7 +50,7 @@ export function unsupportedTable(rows: readonly UnsupportedRow[], cells: Cells):
     columns: [TIMES, { heading: 'request' }, FIRST_PACKET, { heading: 'outcome' }],
     prose: true,
     footers: cells.showFirst(rows),
-    rows: grouped(rows, ({ apiKey, apiVersion, outcome }) => [apiKey, apiVersion, outcome]).map((group) => {
+    rows: groupByFields(rows, ({ apiKey, apiVersion, outcome }) => [apiKey, apiVersion, outcome]).map((group) => {
       const [first] = group;
       const clients = listText(unique(group, ({ clientId, client }) => clientId || hostOf(client)));
       return [
@@ -84,7 +84,7 @@ export function notKafkaTable(rows: readonly NotKafkaRow[], cells: Cells): Table
     title: 'Non-Kafka connections',
     columns: [TIMES, { heading: 'protocol' }, { heading: 'server' }, FIRST_PACKET, { heading: 'clients' }],
     prose: true,
-    rows: grouped(rows, ({ server, protocol }) => [server, protocol]).map((group) => {
+    rows: groupByFields(rows, ({ server, protocol }) => [server, protocol]).map((group) => {
       const [first] = group;
       const { protocol, server } = first;
       const clients = listText(unique(group, ({ client }) => hostOf(client)));
@@ -100,7 +100,7 @@ export function exposureTable(rows: readonly ExposureRow[], cells: Cells): Table
     columns: [TIMES, { heading: 'client' }, FIRST_PACKET, { heading: 'secret' }],
     prose: true,
     footers: cells.showFirst(rows),
-    rows: grouped(rows, ({ apiName, field, clientId, principal, key }) => [
+    rows: groupByFields(rows, ({ apiName, field, clientId, principal, key }) => [
       apiName,
       field.replaceAll(/\[\d+\]/g, ''),
       clientId,

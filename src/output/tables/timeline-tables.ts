@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { isStaticChange } from '../../configs/values.ts';
@@ -84,7 +84,7 @@ export function* showTimeline(
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
   const listed = (row: HistoryRow | TopicEventRow) =>
     listedResource(row, hasClusters && row.clusterId ? ` of cluster ${row.clusterId}` : '');
-  const namesOf: NamesOf = (some) => list(grouped(some.map(listed), listedText).map(([first]) => first));
+  const namesOf: NamesOf = (some) => list(groupByFields(some.map(listed), listedText).map(([first]) => first));
   if (printer.width === null) {
     const all = withEvents(lines, otherEvents(events, changes));
     for (let at = 0; at < all.length; at += PART_ROWS)
@@ -147,7 +147,7 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
 
 /** The configs that topics were created with and kept, and the deletions of these topics. */
 function newTopicTable(histories: readonly ConfigHistory[], events: readonly TopicEventRow[], namesOf: NamesOf, cells: Cells): Table {
-  const creations = grouped(histories, ({ resources, steps }) => [
+  const creations = groupByFields(histories, ({ resources, steps }) => [
     steps[0].notBefore,
     resources.map((row) => [row.resourceName, row.clusterId]),
   ]);
@@ -214,7 +214,7 @@ function lineTable(title: string, lines: readonly Line[], isFolded: (row: Histor
 
 function foldedTable(lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, cells: Cells): Table {
   const editsText = (line: NonEmpty<HistoryRow>) =>
-    grouped(line, verbOf)
+    groupByFields(line, verbOf)
       .map((alike) => `${verbOf(alike[0])} ${keysText(alike)}`)
       .join(' and ');
   const more = lines.length - MAX_FOLDED_LINES;

@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { groupByFields } from '../../base/collections.ts';
 import { describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { resourceText } from '../../contract/resource-text.ts';
 import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../contract/rows.ts';
@@ -36,7 +36,7 @@ export class UnchangedConfigs {
       isPipe && this.#count <= MAX_SINGLE_LINES ? line.names.map((name) => ({ row: line.row, names: [name] })) : [line],
     );
     const isDefault = ([{ row }]: readonly [Line, ...Line[]]) => Number(row.isDefault);
-    const bySource = grouped(lines, ({ row }) => [row.source, row.isDefault]).sort((one, other) => isDefault(one) - isDefault(other));
+    const bySource = groupByFields(lines, ({ row }) => [row.source, row.isDefault]).sort((one, other) => isDefault(one) - isDefault(other));
     return bySource.map((group) => {
       const [{ row: first, names: firstNames }] = group;
       const only = firstNames[0] ? listedText(firstNames[0]) : '';
@@ -60,18 +60,18 @@ export class UnchangedConfigs {
   /** A broker is named only where brokers disagree, or where it kept its value while another one's changed. */
   #lines(changes: readonly HistoryRow[], replaced: ReadonlySet<string>): Line[] {
     const changed = new Map<string, HistoryRow[]>();
-    for (const group of grouped(changes, ({ resourceTypeName, resourceName, key }) => [resourceTypeName, resourceName, key]))
+    for (const group of groupByFields(changes, ({ resourceTypeName, resourceName, key }) => [resourceTypeName, resourceName, key]))
       changed.set(`${resourceText(group[0].resourceTypeName, group[0].resourceName)} ${group[0].key}`, group);
     const lines = new Map<string, Line>();
     for (const [name, { resource, rows }] of this.#resources) {
-      for (const ofKey of grouped(new Set(rows), ({ key }) => key)) {
+      for (const ofKey of groupByFields(new Set(rows), ({ key }) => key)) {
         if (replaced.has(configId({ ...resource, key: ofKey[0].key }))) continue;
         const steps = changed.get(`${name} ${ofKey[0].key}`) ?? [];
         const isChanged = (row: ValueRow) =>
           steps.some(
             ({ broker, clusterId }) => (broker ?? row.broker) === row.broker && (!clusterId || (row.clusterId ?? clusterId) === clusterId),
           );
-        const variants = grouped(
+        const variants = groupByFields(
           ofKey.filter((row) => row.broker !== METADATA_LOG || ofKey.length === 1).filter((row) => !isChanged(row)),
           contentOf,
         );

@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../base/collections.ts';
+import { groupBy, unique } from '../../base/collections.ts';
 import { configText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { many } from '../../base/text/quantities.ts';
@@ -18,7 +18,7 @@ const BY: Column = { heading: 'by', ifSame: (sender) => `by ${sender}` };
 
 /** Who changed configs, tried to, or was refused. A sender's writes that changed nothing are one line. */
 export function alterationTable(rows: readonly AlterationRow[], cells: Cells): Table {
-  const lines = indexed(rows, (row) => (row.changedNothing ? `${hostOf(row.client)} ${senderText(row)}` : row));
+  const lines = groupBy(rows, (row) => (row.changedNothing ? `${hostOf(row.client)} ${senderText(row)}` : row));
   return {
     title: 'Config changes',
     columns: [...COLUMNS, { heading: 'resource', ifSame: (resource) => resource }, BY, { heading: 'change' }],

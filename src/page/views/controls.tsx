@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { indexed, type NonEmpty } from '../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { countText, many } from '../../base/text/quantities.ts';
 import type { Claim, LinkedText, Series, SubjectKey, SubjectPage, TimeSpan } from '../../contract/overview.ts';
 import { packetKey } from '../../output/page/report.ts';
@@ -93,7 +93,7 @@ export const byName = (one: SubjectPage, other: SubjectPage) => nameOrder.compar
 
 /** Names that lead to pages. The clients of a service share an entry, which opens to them. */
 export function PageList({ pages, most, link, remarkOf }: PageListProps) {
-  const services = indexed(pages, (page) => (page.service ? `${page.service} ${remarkOf?.(page) ?? ''}` : page));
+  const services = groupBy(pages, (page) => (page.service ? `${page.service} ${remarkOf?.(page) ?? ''}` : page));
   const entries = [...services.values()].flatMap((same) =>
     same.length < MIN_FOLDED_CLIENTS ? same.map((page) => [page]) : [same],
   ) as NonEmpty<SubjectPage>[];

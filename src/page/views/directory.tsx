@@ -1,4 +1,4 @@
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { SubjectPage } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 import { matcher } from '../format.ts';
@@ -14,8 +14,8 @@ export function Directory() {
   const { report, view } = usePage();
   const matches = matcher(view.names);
   const found = report.pages.filter(({ name }) => matches(name));
-  const byKind = indexed(found, ({ subjects: [own] }) => own.split(' ', 1)[0]);
-  const clients = indexed(report.clients, ({ subject }) => subject);
+  const byKind = groupBy(found, ({ subjects: [own] }) => own.split(' ', 1)[0]);
+  const clients = groupBy(report.clients, ({ subject }) => subject);
   const traitsOf = ({ subjects: [own] }: SubjectPage) => clients.get(own)?.[0].traits;
   return (
     <section id="directory">

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import { indexed } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
 import type { StepRow } from '../../contract/step-row.ts';
 import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../contract/step-words.ts';
@@ -13,7 +13,7 @@ const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft'
 export function Steps() {
   const { report, view, selection, browser } = usePage();
   const clients = useMemo(() => clientsOf(report.steps), [report]);
-  const exchanges = useMemo(() => indexed(report.exchanges, ({ time, client, api }) => `${time} ${client} ${api}`), [report]);
+  const exchanges = useMemo(() => groupBy(report.exchanges, ({ time, client, api }) => `${time} ${client} ${api}`), [report]);
   const chosen = clients.find(({ name }) => name === view.client) ?? clients[0];
   if (chosen === undefined) return null;
   const isInTime = ({ firstTime, lastTime }: StepRow) =>
@@ -71,7 +71,7 @@ export function Steps() {
 
 function clientsOf(all: readonly StepRow[]) {
   const names = clientNames(all);
-  const clients = Array.from(indexed(all, clientKey), ([key, steps]) => {
+  const clients = Array.from(groupBy(all, clientKey), ([key, steps]) => {
     const count = (kind: StepRow['kind']) => steps.reduce((sum, step) => sum + (step.kind === kind ? step.count : 0), 0);
     const [name, errors, changes] = [names.get(key) ?? key, count('error'), count('change')];
     const note = errors > 0 ? many(errors, 'error') : changes > 0 ? many(changes, 'change') : 'routine';

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
-import { indexed, sumOf } from '../../../src/base/collections.ts';
+import { groupBy, sumOf } from '../../../src/base/collections.ts';
 import { bytesText, countText } from '../../../src/base/text/quantities.ts';
 import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import { runCli } from '../../helpers/run-cli.ts';
@@ -59,10 +59,10 @@ const counted = [
 for (const file of counted.map((name) => `test/data/${name}.pcap.gz`)) {
   test.serial(`the requests and records on the pages of ${file} agree with its exchanges`, async (t) => {
     const exchanges = await linesOf(['--api', 'all', '--show-records', file]);
-    for (const [id, own] of [...indexed(exchanges, ({ clientId }) => clientId)].slice(0, 3)) {
+    for (const [id, own] of [...groupBy(exchanges, ({ clientId }) => clientId)].slice(0, 3)) {
       const rows = tableOf(await pageOf(['--client-id', exactPattern(id), '--full'], file, 200), 'Requests');
       const expected = Array.from(
-        indexed(own, ({ apiName }) => apiName),
+        groupBy(own, ({ apiName }) => apiName),
         ([api, same]) => {
           const bytes = (side: string) => bytesText(sumOf(same, (each) => each[`${side}Frame`]?.bytes ?? 0));
           return [api, countText(same.length), bytes('request'), bytes('response')];

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { indexed, sumOf } from '../../../src/base/collections.ts';
+import { groupBy, sumOf } from '../../../src/base/collections.ts';
 import { hostOf } from '../../../src/contract/address.ts';
 import { summary, trace, traffic } from '../../../src/index.ts';
 import { alter, captureOf, type Raw, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
@@ -92,7 +92,7 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
 for (const [title, connections, requests] of cases) {
   test(title, async (t) => {
     const flows = (await traffic(captureOf(...connections))).filter((row) => row.type === 'flow');
-    const byHost = indexed(flows, (flow) => hostOf(flow.client));
+    const byHost = groupBy(flows, (flow) => hostOf(flow.client));
     t.deepEqual(Object.fromEntries([...byHost].map(([host, own]) => [host, sumOf(own, (flow) => flow.requests)])), requests);
   });
 }

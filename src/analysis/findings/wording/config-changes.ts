@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { actionMessage, isReload, listEditMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted } from '../../../configs/writes.ts';
@@ -19,7 +19,7 @@ type WithKey = { readonly key: string };
 
 /** `topics "a", "b", "c" and 7 more`, `broker 1`, `all brokers`; `topic "a", as well as broker 1` if the types differ. */
 export function resourcesMessage(items: readonly WithResource[]): Message {
-  const byType = indexed(items, ({ resource }) => resource.type);
+  const byType = groupBy(items, ({ resource }) => resource.type);
   if (byType.size > 1) return say.joined(', as well as ', ...Array.from(byType.values(), resourcesMessage));
   const names = unique(items, ({ resource }) => resource.name);
   const type = items[0]?.resource.type ?? TOPIC;
@@ -131,7 +131,7 @@ export function overriddenSentence(overrides: readonly Override[]): Message {
 
 /** Says why the values that changes set may not count: one sentence for each reason. */
 export function caveatSentences(changes: readonly ConfigChange[], model: Model): Message[] {
-  return Array.from(indexed(changes, (change) => caveatOfChange(change, model))).flatMap(([caveat, some]) =>
+  return Array.from(groupBy(changes, (change) => caveatOfChange(change, model))).flatMap(([caveat, some]) =>
     caveat === null ? [] : [message`note on ${keysMessage(some)}: ${plain(caveat)}`],
   );
 }

@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { groupByFields, unique } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
@@ -66,7 +66,7 @@ export function endSentences(model: Model, changes: readonly ConfigChange[]): Se
 }
 
 function valuesAtEnd(model: Model, outcomes: readonly Outcome[]): Message {
-  const ends = grouped(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(([outcome]) => outcome);
+  const ends = groupByFields(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(([outcome]) => outcome);
   const most = ends.some(({ byBroker }) => byBroker.length > 0) ? 1 : MAX_LISTED;
   const isListed = ends.length <= most && unique(ends, ({ change }) => change.key).length === ends.length;
   if (outcomes.every(isUnchanged)) {
@@ -109,7 +109,7 @@ function isUnchanged({ change, last, end, byBroker }: Outcome): boolean {
 }
 
 function endMessage({ last, end, byBroker }: Outcome): Message {
-  const perValue = grouped(byBroker, ([, value]) => value).map((same) => {
+  const perValue = groupByFields(byBroker, ([, value]) => value).map((same) => {
     const brokers = message`${say.plural(same.length, 'broker')} ${say.listed(same.map(([nodeId]) => say.node(nodeId)))}`;
     return message`${valueMessage(last.key, same[0][1])} on ${brokers}`;
   });

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { sourceText } from '../../../base/text/config-values.ts';
 import { MAX_LAG_MILLIS } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
@@ -88,7 +88,7 @@ function valueSentences(key: string, topics: readonly Topic[], place: Place, isT
   });
   if (found.length === 0)
     return brokerSentences(topicKey.fallbacks[0] ?? '', place).map((sentence) => message`${sentence}, which a topic may override`);
-  return grouped(found, ({ value }) => messageText(value)).map((alike) => {
+  return groupByFields(found, ({ value }) => messageText(value)).map((alike) => {
     const fact = message`${say.configKey(key)} was ${alike[0].value}`;
     return isTopicNamed ? fact : message`for ${resourcesMessage(alike)}, ${fact}`;
   });

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import {
   aclMembers,
   grantMessage,
@@ -30,7 +30,7 @@ const MAX_DESCRIBED = 4;
 /** One finding for the operations of each combination of client, principal, API and cluster. */
 export function operationFindings(model: Model, operations: readonly Operation[]): Finding[] {
   const senderOf = ({ client, principal, apiKey, server }: RequestInfo) => [client.serial, principal, apiKey, clusterIdOf(model, server)];
-  return grouped(operations, ({ request }) => senderOf(request)).map((own) => operationFinding(model, own));
+  return groupByFields(operations, ({ request }) => senderOf(request)).map((own) => operationFinding(model, own));
 }
 
 /** The finding for operations of one client in one cluster. */
@@ -76,7 +76,7 @@ export function operationTitle(operations: NonEmpty<Operation>): Message {
 
 function operationSentences(operations: NonEmpty<Operation>): Sentences {
   const [{ request }] = operations;
-  const actions = grouped(operations, (each) => ({ ...each, request: null, topic: null, group: null }));
+  const actions = groupByFields(operations, (each) => ({ ...each, request: null, topic: null, group: null }));
   const described = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
   const others = actions.slice(described.length).flat().length;
   return [

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { PartitionIncrease } from '../../inference/requests/partition-increases.ts';
@@ -8,7 +8,7 @@ import * as say from '../say.ts';
 
 /** The increases between the same counts in one cluster. One sentence describes them all. */
 export function alikeIncreases(increases: readonly PartitionIncrease[]): NonEmpty<PartitionIncrease>[] {
-  return grouped(increases, ({ topic, from, to }) => [topic.clusterId, from.count, to.count, hasSameId(from, to)]);
+  return groupByFields(increases, ({ topic, from, to }) => [topic.clusterId, from.count, to.count, hasSameId(from, to)]);
 }
 
 /** `topic "orders" went from 3 to 4 partitions` */

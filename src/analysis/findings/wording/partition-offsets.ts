@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { groupByFields, unique } from '../../../base/collections.ts';
 import { type Message, message, typed } from '../../../contract/message.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../say.ts';
@@ -11,7 +11,9 @@ export interface PartitionOffset {
 /** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
 export function offsetsInPartitions(all: readonly PartitionOffset[]): Message {
   return say.listed(
-    grouped(all, ({ partition }) => partition.topic).map((same) => message`${inOneTopic(same)}${likelyName(same[0].partition.topic)}`),
+    groupByFields(all, ({ partition }) => partition.topic).map(
+      (same) => message`${inOneTopic(same)}${likelyName(same[0].partition.topic)}`,
+    ),
   );
 }
 

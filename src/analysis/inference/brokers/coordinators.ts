@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -39,7 +39,7 @@ const offlinePeriods = derived((model) => {
   const later = leaderMoves(model).flatMap(({ partition, to, back }) =>
     to.leader < 0 ? { partition, state: to, from: to.since, back } : [],
   );
-  return indexed([...fromTheStart, ...later], ({ partition }) => partition);
+  return groupBy([...fromTheStart, ...later], ({ partition }) => partition);
 });
 
 /** Null unless the capture shows the partition count of the internal topic, and the partition without a leader during the errors. */

@@ -1,4 +1,4 @@
-import { indexed, lastWhere, unique } from '../../../base/collections.ts';
+import { groupBy, lastWhere, unique } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, leastElapsed, spanOf } from '../../../request/instants.ts';
@@ -31,14 +31,14 @@ export const coveredWaits = derived((model) =>
  * request needs no other broker: a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
  */
 export function* freezes(model: Model): Generator<Freeze> {
-  const long = indexed(
+  const long = groupBy(
     coveredWaits(model).filter(({ millis }) => millis >= SILENCE_MILLIS),
     ({ request }) => request.server,
   );
-  for (const [server, silences] of indexed(model.servers.silences(), (each) => each.server)) {
+  for (const [server, silences] of groupBy(model.servers.silences(), (each) => each.server)) {
     // Group the waits by the silence in which they spent their last seconds.
     const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
-    for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
+    for (const [silence, all] of groupBy(long.get(server) ?? [], silenceOf)) {
       const waiting = all.filter(({ request }) => elapsed(request.sentAt, silence?.to ?? model.capture.end) >= SILENCE_MILLIS);
       const firstRequestAt = waiting[0]?.request.sentAt;
       if (!silence || !firstRequestAt) continue;
@@ -61,7 +61,7 @@ export function* freezes(model: Model): Generator<Freeze> {
   }
 }
 
-const movesByOldLeader = derived((model) => indexed(leaderMoves(model), ({ oldLeader }) => oldLeader));
+const movesByOldLeader = derived((model) => groupBy(leaderMoves(model), ({ oldLeader }) => oldLeader));
 
 /**
  * Whether a broker lost a leadership or left an ISR well into a silence, as it does when its heartbeats stop. That confirms what a single

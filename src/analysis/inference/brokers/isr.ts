@@ -1,4 +1,4 @@
-import { countWhile, indexed, interned, maxOf } from '../../../base/collections.ts';
+import { countWhile, groupBy, interned, maxOf } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
@@ -137,7 +137,7 @@ export function isrExits(model: Model, server: Server, first: Instant, last: Ins
   return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
 }
 
-const periodsByBroker = derived((model) => indexed(outOfSyncPeriods(model), ({ broker }) => broker));
+const periodsByBroker = derived((model) => groupBy(outOfSyncPeriods(model), ({ broker }) => broker));
 
 /** The number of listed partitions of which each broker holds a replica. */
 const replicasHeld = derived((model) => {
@@ -159,7 +159,7 @@ export function exitFromMostIsrs(model: Model, broker: Broker, stopped: Instant)
     ({ lastSeen, back }) => elapsed(lastSeen, stopped) < PROPAGATION_MILLIS && !(elapsed(back, stopped) > 0),
   );
   // A partition's later periods belong to later outages.
-  const periods = Array.from(indexed(lasting, ({ partition }) => partition).values(), ([first]) => first);
+  const periods = Array.from(groupBy(lasting, ({ partition }) => partition).values(), ([first]) => first);
   if (periods.length === 0 || 2 * periods.length <= (replicasHeld(model).get(broker) ?? 0)) return null;
   // A partition that was under-replicated while most others were still listed as in sync is not part of this exit.
   const lastInSync = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));

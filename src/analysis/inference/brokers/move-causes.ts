@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -14,7 +14,7 @@ const RETURN_MILLIS = 2 * 300_000;
 
 /** All leader moves in order of time, each with the outage or the position of the admin request that explains it. */
 export function causesOfMoves(model: Model): Map<LeaderMove, Outage | PacketPosition | undefined> {
-  const planned = indexed(adminOperations(model), (each) =>
+  const planned = groupBy(adminOperations(model), (each) =>
     each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
   );
   const causes = new Map<LeaderMove, Outage | PacketPosition | undefined>();

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { Server } from '../../../request/server.ts';
 import { brokerAt, identifyServers } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
@@ -14,7 +14,7 @@ export function withInferredNodeIds(model: Model): Model {
   );
   const nodeIds = new Map<Server, number>();
   // A server that failed with several nodes is a proxy.
-  for (const [server, [{ nodeId }, ...others]] of indexed(revealing, ({ seenAt }) => seenAt))
+  for (const [server, [{ nodeId }, ...others]] of groupBy(revealing, ({ seenAt }) => seenAt))
     if (nodeId !== null && others.every((other) => other.nodeId === nodeId)) nodeIds.set(server, nodeId);
   if (nodeIds.size > 0) identifyServers(model, nodeIds);
   return model;

@@ -1,4 +1,4 @@
-import { indexed, interned, lastWhere } from '../../../base/collections.ts';
+import { groupBy, interned, lastWhere } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../request/instants.ts';
@@ -277,7 +277,7 @@ function silentFollowers(model: Model, known: readonly Outage[]): Outage[] {
 
 /** The outages that the silences of followers would be, if nothing else in the capture explains them. */
 function* suspectedFollowers(model: Model, known: Intervals<Outage>): Generator<Outage> {
-  const byEndpoint = indexed(waits(model), ({ request }) => request.endpoint);
+  const byEndpoint = groupBy(waits(model), ({ request }) => request.endpoint);
   for (const { nodeId, lastFetch, to } of model.servers.followerSilences()) {
     const { server: seenAt, answeredAt: first } = lastFetch;
     const hadBegun = (each: Outage) => !(leastElapsed(first, each.first) > EARLY_MILLIS);
@@ -301,7 +301,7 @@ function delayTest(model: Model, known: Intervals<Outage>): (silence: Outage) =>
   const held = coveredWaits(model).filter(
     (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(model, wait) && !outageDelaying(model, known, wait),
   );
-  const heldByCluster = indexed(held, ({ broker }) => broker.clusterId);
+  const heldByCluster = groupBy(held, ({ broker }) => broker.clusterId);
   return (silence) => {
     const { first, back, seenAt } = silence;
     const exit = isrExitOf(model, silence);
@@ -397,7 +397,7 @@ export const waitsByCause = derived((model) => {
   const outageOf = (wait: Wait) => outageDelaying(model, outagesByTime(model), wait);
   const isConfirmed = (wait: Wait) => (wait.outcome === 'late' ? outageOf(wait) !== undefined : outageOf(wait)?.kind === 'unresponsive');
   const proven = coveredWaits(model).filter((wait) => isCertain(model, wait) || isConfirmed(wait));
-  return indexed(proven, (wait) => outageOf(wait) ?? wait.request.server);
+  return groupBy(proven, (wait) => outageOf(wait) ?? wait.request.server);
 });
 
 /** The connections that outages closed or refused. */

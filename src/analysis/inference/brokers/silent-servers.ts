@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
 import { derived } from '../../model/model.ts';
@@ -35,7 +35,7 @@ export const serverSilences = derived((model): NonEmpty<Stall>[] => {
   // A response that the network dropped looks like one that was never sent, so exclude the stalls that a network fault explains.
   const isServerAtFault = ({ client, server, first, millis }: Stall) =>
     faultBehind(model, { endpoint: client, server }, { seconds: first.seconds + millis / 1000, nanos: first.nanos }, millis) === null;
-  return [...indexed(undecoded.filter(isServerAtFault), ({ server }) => server.address).values()]
+  return [...groupBy(undecoded.filter(isServerAtFault), ({ server }) => server.address).values()]
     .flatMap((all) => runsOf(all, -EARLY_MILLIS))
     .filter((run) => run.length > 1 && run.some(({ millis }) => millis >= SILENCE_MILLIS) && run.some(expectsResponse));
 });

@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import { elapsed, type Span } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
@@ -39,12 +39,12 @@ export interface SlowFollower extends FollowerPace, Span {
 export const slowFollowers = derived((model): SlowFollower[] => {
   const periods = model.confirmations.slowPeriods.all();
   const byTime = new Intervals(periods, ({ first, last }) => interval(first, last));
-  const links = indexed(model.confirmations.links.values(), ({ request }) => request.server);
+  const links = groupBy(model.confirmations.links.values(), ({ request }) => request.server);
   return periods.flatMap(({ link, first, last, delays, slowCount }) => {
     const own = paceOf(model, link, delays);
     if (!(elapsed(first, last) >= MIN_PERIOD_MILLIS && own.delayMillis >= SLOW_FOLLOWER_MILLIS)) return [];
     const { server } = link.request;
-    const simultaneous = indexed(byTime.overlapping(interval(first, last)), (period) => period.link);
+    const simultaneous = groupBy(byTime.overlapping(interval(first, last)), (period) => period.link);
     const others = (links.get(server) ?? [])
       .filter((other) => other.nodeId !== link.nodeId && !other.delays.isEmpty)
       .map((other) => paceOf(model, other, delaysDuring({ first, last }, other, simultaneous.get(other) ?? [])))
@@ -100,10 +100,10 @@ export function waitsByFollower(model: Model, waits: readonly Wait[]) {
   const periodOf = ({ needsIsr, request, until }: Wait) =>
     needsIsr ? slowByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server)) : undefined;
   const explained = new Map<Wait, Broker>();
-  for (const [period, during] of indexed(waits, periodOf)) {
+  for (const [period, during] of groupBy(waits, periodOf)) {
     const median = during.map(({ millis }) => millis).sort((one, other) => one - other)[during.length >> 1] ?? 0;
     if (period === undefined || CONFIRMATIONS_PER_WRITE * period.delayMillis < median / 2) continue;
     for (const wait of during) explained.set(wait, period.broker);
   }
-  return indexed(waits, (wait) => explained.get(wait) ?? null);
+  return groupBy(waits, (wait) => explained.get(wait) ?? null);
 }

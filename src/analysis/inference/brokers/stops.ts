@@ -1,4 +1,4 @@
-import { countWhile, indexed, lastWhere } from '../../../base/collections.ts';
+import { countWhile, groupBy, lastWhere } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../request/instants.ts';
@@ -57,11 +57,11 @@ export interface Stop extends Closure {
 /** All stops of all listeners. A server that rejects one client or closes idle connections keeps serving others, so that is not a stop. */
 export const stops = derived((model): Stop[] => {
   // A connection that is not accepted has no TLS server name, so it counts for every name of its address.
-  const notAccepted = indexed(
+  const notAccepted = groupBy(
     tcpConnections(model).filter((each) => each.server.isShared && isNotAccepted(each)),
     ({ server }) => server.address,
   );
-  return [...indexed(tcpConnections(model), ({ server }) => server)].flatMap(([server, own]) => {
+  return [...groupBy(tcpConnections(model), ({ server }) => server)].flatMap(([server, own]) => {
     if (!isForKafka(model, server)) return [];
     const all = server.isShared && server.name !== null ? inOrder([...own, ...(notAccepted.get(server.address) ?? [])]) : own;
     return Array.from(closuresOf(model, server, all), (closure) => stopOf(model, server, closure));
@@ -96,7 +96,7 @@ function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
 }
 
 const history = derived((model) => ({
-  unanswered: indexed(
+  unanswered: groupBy(
     model.connections.unanswered.all().flatMap(({ request, isEndedByClose }) => (isEndedByClose ? request : [])),
     (request) => connectionOf(model, request),
   ),
@@ -107,8 +107,8 @@ const history = derived((model) => ({
       return connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS ? connection : [];
     }),
   ),
-  redirects: indexed(model.servers.redirects.values(), ({ server }) => server),
-  silences: indexed(model.servers.silences(), ({ server }) => server),
+  redirects: groupBy(model.servers.redirects.values(), ({ server }) => server),
+  silences: groupBy(model.servers.silences(), ({ server }) => server),
 }));
 
 function stopOf(model: Model, server: Server, closure: Closure): Stop {

@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { isSamePacket } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../../request/instants.ts';
@@ -22,7 +22,7 @@ export interface Wait extends Omit<LateResponse, 'until'> {
 
 const everyWait = derived(allWaits);
 
-const byFault = derived((model) => indexed(everyWait(model), ({ request, until, millis }) => faultBehind(model, request, until, millis)));
+const byFault = derived((model) => groupBy(everyWait(model), ({ request, until, millis }) => faultBehind(model, request, until, millis)));
 
 /** The waits for which the broker is responsible, because no network fault explains them. Sorted by start time. */
 export function waits(model: Model): Wait[] {
@@ -39,7 +39,7 @@ export const requestsOverdue = derived((model) =>
   everyWait(model).flatMap(({ request, outcome, millis }) => (outcome === 'overdue' && millis >= TIMEOUT_MILLIS ? request : [])),
 );
 
-const overdueByEndpoint = derived((model) => indexed(requestsOverdue(model), ({ endpoint }) => endpoint));
+const overdueByEndpoint = derived((model) => groupBy(requestsOverdue(model), ({ endpoint }) => endpoint));
 
 export function isOverdue(model: Model, { endpoint, sentAt }: RequestInfo): boolean {
   return (overdueByEndpoint(model).get(endpoint) ?? []).some((each) => isSamePacket(each.sentAt, sentAt));
@@ -71,7 +71,7 @@ function allWaits(model: Model): Wait[] {
 }
 
 const throttles = derived((model) =>
-  indexed(
+  groupBy(
     failuresOf(model).filter(({ code }) => code === THROTTLED),
     ({ request }) => request.client,
   ),

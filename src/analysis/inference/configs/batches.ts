@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -23,11 +23,15 @@ export function senderKeyOf(model: Model, { server, by, resource }: Pick<ConfigC
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(model: Model, changes: readonly ConfigChange[]): Batch[] {
-  const requests = indexed(changes, (change) => change.by ?? change);
-  const byKeys = grouped(requests.values(), (parts) => [senderKeyOf(model, parts[0]), parts[0].by?.principal, parts.map(({ key }) => key)]);
+  const requests = groupBy(changes, (change) => change.by ?? change);
+  const byKeys = groupByFields(requests.values(), (parts) => [
+    senderKeyOf(model, parts[0]),
+    parts[0].by?.principal,
+    parts.map(({ key }) => key),
+  ]);
   return byKeys
     .flatMap((group): Batch[] => {
-      const variants = grouped(group, (parts) =>
+      const variants = groupByFields(group, (parts) =>
         parts.map(({ from, to, edit, isSecret }) => [isSecret || [from.value, to.value ?? edit], to.isSet]),
       );
       const batchOf = (some: typeof group, isAlike: boolean) => ({

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { type ConfigChange, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { countUntil, isAccepted, isCreation } from '../../../configs/writes.ts';
@@ -55,7 +55,7 @@ function topicKey({ resource, key }: ConfigChange): string | null {
 export const DELETION_MILLIS = 600_000;
 
 const resetsByTopic = derived((model) =>
-  indexed(
+  groupBy(
     positionsOf(model).filter(({ reset }) => reset !== null),
     ({ topic }) => topic.likely,
   ),

@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import { type ConfigChange, LOOK_BACK, mayHaveEffect } from '../../../configs/facts.ts';
 import { THE_END } from '../../../configs/level.ts';
 import { mayFollowAncestor } from '../../../configs/loggers.ts';
@@ -49,7 +49,7 @@ const topicDeletions = derived((model) => {
 
 /** One outcome for each config among the changes, for its earliest change. */
 export function outcomesOf(model: Model, changes: readonly ConfigChange[]): Outcome[] {
-  const byLast = indexed(changes, (change) => lastChanges(model).get(change) ?? change);
+  const byLast = groupBy(changes, (change) => lastChanges(model).get(change) ?? change);
   return Array.from(byLast, ([last, [change]]) => {
     const { resource, key, from, to, at, server } = change;
     // A config without an override follows the default, which may have changed since.

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/writes.ts';
 import { isAfter } from '../../../request/instants.ts';
@@ -25,5 +25,5 @@ export const redundantWrites = derived((model): ReadonlySet<ConfigWrite | null> 
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], model: Model): Changes[] {
   const redundant = changes.filter(({ by }) => redundantWrites(model).has(by));
-  return grouped(redundant, (change) => [senderKeyOf(model, change), change.by?.principal]);
+  return groupByFields(redundant, (change) => [senderKeyOf(model, change), change.by?.principal]);
 }

@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { groupByFields, unique } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { fallbackKeys } from '../../../configs/synonyms.ts';
 import { isOneBroker, isStaticChange } from '../../../configs/values.ts';
@@ -18,14 +18,14 @@ export interface StaticChange {
 
 export const staticChanges = derived((model): StaticChange[] => {
   const all = model.configs.changes().filter((change) => isNewStaticValue(change, model));
-  const ofKeys = grouped(all, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
+  const ofKeys = groupByFields(all, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
   return ofKeys.flatMap((changes) => {
     // A key in hours changes together with the key in milliseconds that it gives its value to.
     const inMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === brokerKeyOf(changes[0]));
     const ofBrokersFirst = (inMillis.length > 0 ? inMillis : changes).toSorted(
       (one, other) => Number(isOneBroker(other.resource)) - Number(isOneBroker(one.resource)),
     );
-    return grouped(ofBrokersFirst, ({ from, to }) => [from.value, to.value]).map((same) => ({
+    return groupByFields(ofBrokersFirst, ({ from, to }) => [from.value, to.value]).map((same) => ({
       brokers: unique(same, ({ server }) => brokerAt(model, server)),
       changes: same,
     }));

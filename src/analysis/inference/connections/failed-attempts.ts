@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { derived, type Model } from '../../model/model.ts';
@@ -25,7 +25,7 @@ export const failedConnections = derived((model): ReadonlySet<Connection> => {
     isNotAccepted(each) ? !isFallback(each) : isClosedInSilence(model, each) && !lacksOneDirection(model, each),
   );
   return new Set(
-    [...indexed(failed, ({ server }) => server)].flatMap(([server, attempts]) => {
+    [...groupBy(failed, ({ server }) => server)].flatMap(([server, attempts]) => {
       if (isForKafka(model, server) || hasKafkaPort(server.address)) return attempts;
       const own = attempts.filter((each) => isNotAccepted(each) && isFromKafkaHost(each));
       return own.length >= MIN_ATTEMPTS_AT_UNKNOWN_PORT && !hasForeignPort(server.address) ? own : [];

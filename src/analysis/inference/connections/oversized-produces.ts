@@ -1,4 +1,4 @@
-import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { derived, type Model } from '../../model/model.ts';
 
@@ -14,7 +14,7 @@ export interface OversizedProduces {
 
 /** The last Produce with acks=0 of each connection. */
 const lastProduces = derived(({ connections }) =>
-  indexed(
+  groupBy(
     [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0'),
     ({ request }) => request.client,
   ),

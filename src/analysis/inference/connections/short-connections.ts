@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { uint16 } from '../../../base/wire/bytes.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
@@ -36,9 +36,9 @@ type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
 
 const byEnding = derived((model) => {
   const all = tcpConnections(model).filter(({ server }) => carriesKafka(model, server));
-  const groups = grouped(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
+  const groups = groupByFields(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
     let older: Connection | null = null;
-    const endings = indexed(ofPath, (connection) => {
+    const endings = groupBy(ofPath, (connection) => {
       const ending = endingOf(model, connection, older);
       if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
       return ending;
@@ -46,7 +46,7 @@ const byEnding = derived((model) => {
     mergeRefusedLogins(endings);
     return [...endings].filter(([, group]) => group.length >= MIN_REPEATS);
   });
-  return indexed(groups, ([ending]) => ending);
+  return groupBy(groups, ([ending]) => ending);
 });
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
@@ -65,7 +65,7 @@ function outlives({ ended }: Connection, other: Connection | null): boolean {
 function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): void {
   const [dismissed, done] = [endings.get('dismissed'), endings.get('done')];
   if (dismissed === undefined || done === undefined || dismissed.length < MIN_REPEATS) return;
-  const alike = indexed(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
+  const alike = groupBy(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
   const [same = [], others] = [alike.get(true), alike.get(false)];
   if (dismissed.length < MIN_DISMISSED_SHARE * (dismissed.length + same.length)) {
     endings.delete('dismissed');

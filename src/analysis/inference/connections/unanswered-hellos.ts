@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
@@ -30,6 +30,6 @@ export const unansweredHellos = derived((model) => {
   const closed = tcpConnections(model)
     .filter((each) => serverClosedAfter(isTls, each) && isForKafka(model, each.server) && !outageConnections(model).has(each))
     .filter((each) => isPlaintext(each) || !limited.has(each.server));
-  const byTls = indexed(closed, (each) => !isPlaintext(each) && usesTls(model, each.server));
+  const byTls = groupBy(closed, (each) => !isPlaintext(each) && usesTls(model, each.server));
   return { atTlsListeners: byTls.get(true) ?? [], others: byTls.get(false) ?? [] };
 });

@@ -1,4 +1,4 @@
-import { indexed, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
@@ -53,7 +53,7 @@ export interface CommitBlock extends Span {
 export function* commitBlocksOf(model: Model): Generator<CommitBlock> {
   for (const all of offsetsByGroup(model).values()) {
     if (!all.some((lag) => hasRecordsWaiting(model, lag))) continue;
-    for (const [consumer, own] of indexed(all, (lag) => ownerOf(model, lag) ?? lag.committer?.endpoint))
+    for (const [consumer, own] of groupBy(all, (lag) => ownerOf(model, lag) ?? lag.committer?.endpoint))
       if (consumer !== undefined) yield* blocksOfConsumer(model, own);
   }
 }

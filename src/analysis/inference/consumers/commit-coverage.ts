@@ -1,4 +1,4 @@
-import { indexed, interned, lastWhere, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, interned, lastWhere, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { IDLE_MILLIS } from '../../../request/timings.ts';
@@ -33,7 +33,7 @@ export function confirmedUntil(model: Model, lag: CommittedOffset, owner: Member
   return lastWhere(times, (time) => places.every((place) => wouldShow(model, place, seen, instantAt(time)))) ?? from;
 }
 
-const participantsByMember = derived((model) => indexed(model.groups.participants.all(), ({ member }) => member));
+const participantsByMember = derived((model) => groupBy(model.groups.participants.all(), ({ member }) => member));
 const assignments = derived(() => new Map<Participant, ReadonlySet<Partition>>());
 
 /** Whether a member has had a partition since a time, on one connection. An incremental rebalance leaves a member most of its partitions. */
@@ -74,5 +74,5 @@ const partlySeenGroups = derived((model) => {
 /** The group commits some partitions of a topic in the capture, but not all. */
 function lacksCommits(lags: readonly CommittedOffset[]): boolean {
   const committed = lags.filter(({ commits }) => commits > 0);
-  return [...indexed(committed, ({ topic }) => topic)].some(([topic, same]) => same.length < (topic.partitionCount ?? 0));
+  return [...groupBy(committed, ({ topic }) => topic)].some(([topic, same]) => same.length < (topic.partitionCount ?? 0));
 }

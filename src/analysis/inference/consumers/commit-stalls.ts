@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isGone, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
@@ -96,13 +96,13 @@ export function* stallsOf(model: Model): Generator<CommitStall> {
     const open = new Set(all.filter((lag) => mayStillBeStalled(model, lag)));
     if (open.size === 0 && !all.some((lag) => pastStall(model, lag))) continue;
     const group = stateOfGroup(model, all);
-    for (const [memberOrEndpoint, own] of indexed(all, (lag) => ownerOf(model, lag) ?? lag.committer?.endpoint)) {
+    for (const [memberOrEndpoint, own] of groupBy(all, (lag) => ownerOf(model, lag) ?? lag.committer?.endpoint)) {
       const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
       const consumer = { group, owner, ...progressOf(memberOrEndpoint === undefined ? all : own) };
-      for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
+      for (const ofTopic of groupBy(own, ({ topic }) => topic).values()) {
         const current = ofTopic.flatMap((lag) => (open.has(lag) && currentStall(model, lag, consumer)) || []);
         const past = ofTopic.flatMap((lag) => pastStall(model, lag) ?? []);
-        for (const same of indexed([...current, ...past], ({ state }) => state).values()) yield* unusuallyLong(model, same, owner, ofTopic);
+        for (const same of groupBy([...current, ...past], ({ state }) => state).values()) yield* unusuallyLong(model, same, owner, ofTopic);
       }
     }
   }

@@ -1,4 +1,4 @@
-import { indexed, interned } from '../../../base/collections.ts';
+import { groupBy, interned } from '../../../base/collections.ts';
 import { assignedPartitions, topicsOfMember } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships, membersOf } from '../../entities/memberships.ts';
@@ -56,7 +56,7 @@ export function grewAt({ request, partition }: FetchPosition, from: number, to: 
 
 export const withSharedId = derived((model) => {
   const namesakes = [...memberships(model).values()].flatMap(({ members }) => [
-    ...indexed(members, ({ request }) => request.client.id).values(),
+    ...groupBy(members, ({ request }) => request.client.id).values(),
   ]);
   return new Set(namesakes.filter(({ length }) => length > 1).flat());
 });

@@ -1,4 +1,4 @@
-import { indexed, maxOf } from '../../../base/collections.ts';
+import { groupBy, maxOf } from '../../../base/collections.ts';
 import { rebalanceApis } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { topicsOfMember } from '../../entities/assignments.ts';
@@ -101,5 +101,5 @@ function memberVisibleUntil(member: Member, end: number): number {
 
 const fetchesByConsumer = derived((model) => {
   const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
-  return indexed(fetches, ({ request, topic }) => `${request.client.serial} ${topic.serial}`);
+  return groupBy(fetches, ({ request, topic }) => `${request.client.serial} ${topic.serial}`);
 });

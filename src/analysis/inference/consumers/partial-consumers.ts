@@ -1,4 +1,4 @@
-import { indexed, interned, unique } from '../../../base/collections.ts';
+import { groupBy, interned, unique } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -20,8 +20,8 @@ export interface PartialConsumer {
   readonly omitted: readonly Partition[];
 }
 
-const positionsByTopic = derived((model) => indexed(positionsOf(model), ({ topic }) => topic));
-const fetchersByClient = derived((model) => indexed(model.fetchers.all(), ({ latest }) => latest.request.client));
+const positionsByTopic = derived((model) => groupBy(positionsOf(model), ({ topic }) => topic));
+const fetchersByClient = derived((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
 const knownConsumers = derived(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
 /**
@@ -30,7 +30,7 @@ const knownConsumers = derived(() => new Map<Topic, ReadonlyMap<Client, PartialC
  */
 export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialConsumer> {
   return interned(knownConsumers(model), topic, () => {
-    const positions = indexed(positionsByTopic(model).get(topic) ?? [], ({ request }) => request.client);
+    const positions = groupBy(positionsByTopic(model).get(topic) ?? [], ({ request }) => request.client);
     const consumers = topic.flows.flatMap((flow) => {
       const { client } = flow.request;
       if (flow.role !== 'consumer' || groupsOfFlow(model, flow).some((group) => isMemberOf(model, client, group))) return [];
@@ -49,7 +49,7 @@ export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Clie
 function omittedPartitions(model: Model, { topic, request, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
   const [from, to] = [secondsOf(first), secondsOf(request.answeredAt)];
   if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
-  const fetchers = indexed(fetchersByClient(model).get(request.client) ?? [], ({ latest }) => brokerAt(model, latest.request.server));
+  const fetchers = groupBy(fetchersByClient(model).get(request.client) ?? [], ({ latest }) => brokerAt(model, latest.request.server));
 
   // A capture at one broker has requests to the other brokers too, but only those of its followers.
   const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, request.server);

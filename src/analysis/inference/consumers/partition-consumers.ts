@@ -1,4 +1,4 @@
-import { indexed, interned, maxOf } from '../../../base/collections.ts';
+import { groupBy, interned, maxOf } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, memberships } from '../../entities/memberships.ts';
@@ -13,8 +13,8 @@ import { MOST_LISTED } from '../../model/small-index.ts';
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members.
 
-const positionsByPartition = derived((model) => indexed(positionsOf(model), ({ partition }) => partition.likely));
-const offsetsByPartition = derived((model) => indexed(committedOffsetsOf(model), ({ partition }) => partition.likely));
+const positionsByPartition = derived((model) => groupBy(positionsOf(model), ({ partition }) => partition.likely));
+const offsetsByPartition = derived((model) => groupBy(committedOffsetsOf(model), ({ partition }) => partition.likely));
 const positionsOfClientIn = lookup(positionsByPartition, ({ request }) => request.client);
 const offsetsOfGroupIn = lookup(offsetsByPartition, ({ group }) => group);
 
@@ -53,7 +53,7 @@ const groupClients = derived((model) => {
   for (const { group, members } of memberships(model).values())
     for (const { request, lastRequest } of members) for (const { client } of [request, lastRequest]) add(group, client);
   for (const { group, committer } of committedOffsetsOf(model)) if (committer !== null) add(group, committer.client);
-  return { byGroup: indexed(pairs.values(), ({ group }) => group), byClient: indexed(pairs.values(), ({ client }) => client) };
+  return { byGroup: groupBy(pairs.values(), ({ group }) => group), byClient: groupBy(pairs.values(), ({ client }) => client) };
 });
 
 /** When a connection last began to read a partition, in seconds since 1970; 0 if none did. */
@@ -80,6 +80,6 @@ function lookup<Item, Key>(byPartition: (model: Model) => ReadonlyMap<Partition,
   return (model: Model, { likely }: Partition, key: Key): readonly Item[] => {
     const items = byPartition(model).get(likely) ?? [];
     if (items.length <= MOST_LISTED) return items.filter((item) => keyOf(item) === key);
-    return interned(indexes(model), likely, () => indexed(items, keyOf)).get(key) ?? [];
+    return interned(indexes(model), likely, () => groupBy(items, keyOf)).get(key) ?? [];
   };
 }

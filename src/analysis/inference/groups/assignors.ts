@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
@@ -8,7 +8,7 @@ import { derived, type Model } from '../../model/model.ts';
 const choices = derived((model) => {
   const all = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
   all.sort((one, other) => compareTimes(one.request.answeredAt, other.request.answeredAt));
-  return indexed(all, ({ groupId, request }) => groupAt(model, groupId, request.server));
+  return groupBy(all, ({ groupId, request }) => groupAt(model, groupId, request.server));
 });
 
 /** The assignor that the coordinator had last chosen for a group by a time. A null time is the end of the capture. */

@@ -1,4 +1,4 @@
-import { indexed, interned, lastWhere } from '../../../base/collections.ts';
+import { groupBy, interned, lastWhere } from '../../../base/collections.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -28,11 +28,11 @@ export interface Expiry {
 export const expiriesOf = derived((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
   const completed = rebalancesOf(model).filter(({ generation }) => generation !== null);
   const absent = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
-  const expiries = [...indexed(completed, ({ group }) => group)].flatMap(([group, rebalances]) => {
+  const expiries = [...groupBy(completed, ({ group }) => group)].flatMap(([group, rebalances]) => {
     const silent = membersOf(model, group).filter((member) => isSilentIn(member, rebalances.at(-1)) && !absent.has(member));
     return expiriesIn(model, silent, rebalances);
   });
-  const byRebalance = indexed(expiries, ({ rebalance }) => rebalance);
+  const byRebalance = groupBy(expiries, ({ rebalance }) => rebalance);
   return new Map(Array.from(byRebalance, ([rebalance, all]) => [rebalance, certainAmong(model, rebalance, all)]));
 });
 

@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
@@ -57,7 +57,7 @@ export const rebalancesOf = derived((model): Rebalance[] => {
   const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
   for (const { group, members, participants } of memberships(model).values()) {
     if (participants.length === 0) continue;
-    const byLastGeneration = indexed(members, ({ generation }) => generation);
+    const byLastGeneration = groupBy(members, ({ generation }) => generation);
     for (const same of generationsOf(model, participants)) {
       const rebalance = buildRebalance(model, group, same, byLastGeneration);
       const before = all.at(-1);
@@ -77,11 +77,11 @@ function generationsOf(model: Model, participants: readonly Participant[]): Gene
   const current = participants.filter(
     ({ generation, member, join }) => generation !== PENDING || !(member && join && isAfter(member.steadySince, join.sentAt)),
   );
-  return [...indexed(current, ({ request }) => brokerAt(model, request.server)).values()]
-    .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
+  return [...groupBy(current, ({ request }) => brokerAt(model, request.server)).values()]
+    .flatMap((atCoordinator) => [...groupBy(atCoordinator, ({ generation }) => generation).values()])
     .flatMap((same) => {
       const leaderId = same.find((each) => each.leaderId)?.leaderId;
-      return [...indexed(same, (each) => each.leaderId || leaderId).values()];
+      return [...groupBy(same, (each) => each.leaderId || leaderId).values()];
     });
 }
 

@@ -1,4 +1,4 @@
-import { grouped, lastWhere } from '../../../base/collections.ts';
+import { groupByFields, lastWhere } from '../../../base/collections.ts';
 import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
@@ -58,7 +58,7 @@ function isBetweenRuns({ before, after, isSameProcess }: Rejoin, commitsAllRecor
 }
 
 function loopsOf(model: Model, { group, members }: Membership): Loop[] {
-  const runs = grouped(members, ({ request }) => request.client.host)
+  const runs = groupByFields(members, ({ request }) => request.client.host)
     .flatMap((ofHost) => runsOf(model, ofHost))
     .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
@@ -70,7 +70,7 @@ function loopsOf(model: Model, { group, members }: Membership): Loop[] {
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
   const verdicts = new Map<Rejoin, boolean | null>(runs.map((run) => [lastOf(run), false]));
   // Consumers of the same generations share the partitions, so they are judged together.
-  for (const together of grouped(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
+  for (const together of groupByFields(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
     const verdict = hasDrained(lags, together);
     for (const rejoin of together) verdicts.set(rejoin, verdict);
   }

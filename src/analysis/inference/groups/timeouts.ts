@@ -1,4 +1,4 @@
-import { indexed, lastWhere } from '../../../base/collections.ts';
+import { groupBy, lastWhere } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
@@ -21,7 +21,7 @@ export interface Timeout {
 const statingMembers = derived((model) => {
   const all = Array.from(memberships(model).values(), ({ group, members }) => {
     const stating = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: stating[0], byClient: indexed(stating, ({ request }) => request.client) }] as const;
+    return [group, { first: stating[0], byClient: groupBy(stating, ({ request }) => request.client) }] as const;
   });
   return new Map(all);
 });
@@ -47,7 +47,7 @@ export function shortestSessionMillis({ heartbeatIntervalMillis }: Member): numb
 
 const joinsByConnection = derived((model) => {
   const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
-  return indexed(joined.reverse(), connectionKey);
+  return groupBy(joined.reverse(), connectionKey);
 });
 
 /** The next membership on the same connection, which shows that the process kept running. */

@@ -1,4 +1,4 @@
-import { grouped, indexed, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { FindingCode } from '../../../contract/findings.ts';
 import { type PathFaultKind, unacknowledgedKinds } from '../../../contract/path-row.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
@@ -154,7 +154,7 @@ function stallCaseOf(model: Model, run: NonEmpty<Stall>, path: Path, isLikelyByL
 const activeFailures = derived((model) => {
   const active = stalls(model).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
   const spansBy = (keyOf: (stall: Stall) => string) =>
-    new Map([...indexed(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumedSpan), 0).map(extent)]));
+    new Map([...groupBy(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumedSpan), 0).map(extent)]));
   return { byHost: spansBy(peerHost), byServer: spansBy(({ server }) => server.address) };
 });
 
@@ -174,7 +174,7 @@ function isExplainedByLoss({ first, presumedMillis: millis }: Stall, loss: Episo
  * `host-down` on one path and not on another.
  */
 function merged(faults: readonly PathFault[], shared: (fault: PathFault) => unknown): PathFault[] {
-  return grouped(faults, (fault) => [fault.kind, fault.kind === 'cut' || fault.causes, fault.episodes[0]?.sender, shared(fault)])
+  return groupByFields(faults, (fault) => [fault.kind, fault.kind === 'cut' || fault.causes, fault.episodes[0]?.sender, shared(fault)])
     .flatMap((alike) => runsOf(inOrder(alike), MAX_GAP_MILLIS[alike[0].kind]))
     .map((run) => ({
       kind: run[0].kind,
@@ -218,13 +218,13 @@ const delayingFaults = derived((model) => {
     return fault.paths.map(({ host, server }) => ({ client: host, server, longest, fault }));
   });
   const cuts = inOrder(all).filter(({ fault }) => fault.causes.includes('mtu') || fault.causes.includes('cut'));
-  const spans = [...indexed(cuts, pathKey)].map(
+  const spans = [...groupBy(cuts, pathKey)].map(
     ([key, own]) => [key, runsOf(own, 0).map((run) => ({ ...run[0], ...extent(run) }))] as const,
   );
   return {
-    byConnection: indexed(all, ({ client, server }) => `${client} ${server}`),
+    byConnection: groupBy(all, ({ client, server }) => `${client} ${server}`),
     byPath: new Map(spans),
-    losses: indexed(losses, pathKey),
+    losses: groupBy(losses, pathKey),
   };
 });
 

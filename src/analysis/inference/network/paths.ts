@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection-facts.ts';
 import { inOrder } from '../../../request/instants.ts';
@@ -49,7 +49,7 @@ export const paths = derived((model): Map<string, Path> => {
     .map((facts) => (isReversed(model, facts) ? reversed(facts) : facts))
     .map((facts) => resolved(model, facts))
     .filter(({ server }) => carriesKafka(model, server));
-  const stallsByPath = indexed(stalls(model), pathKey);
+  const stallsByPath = groupBy(stalls(model), pathKey);
   const pathOf = (key: string, parts: NonEmpty<AtServer<PathFacts>>): Path => {
     const [host, server] = [peerHost(parts[0]), parts[0].server];
     const toServer = sum(parts.map((part) => part.toServer));
@@ -68,10 +68,10 @@ export const paths = derived((model): Map<string, Path> => {
       stalls: stallsByPath.get(key) ?? [],
     };
   };
-  return new Map([...indexed(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
+  return new Map([...groupBy(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
 });
 
-const pathsByServer = derived((model) => indexed(paths(model).values(), ({ server }) => server));
+const pathsByServer = derived((model) => groupBy(paths(model).values(), ({ server }) => server));
 
 export function pathsTo(model: Model, server: Server): readonly Path[] {
   return pathsByServer(model).get(server) ?? [];

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
@@ -7,7 +7,7 @@ import { derived, type Model } from '../../model/model.ts';
 
 const writtenByTopic = derived((model) => {
   const written = [...logsOf(model).values()].flatMap(({ partition, recordsProduced }) => (recordsProduced ? partition : []));
-  return indexed(written, ({ topic }) => topic);
+  return groupBy(written, ({ topic }) => topic);
 });
 
 /** The partitions from index `first` up to, but not including, `end` to which a producer has written. */

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -15,11 +15,11 @@ export interface Timeouts {
 
 export const timeoutsOf = derived((model): Timeouts[] => {
   const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
-  const groups = grouped(all, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
+  const groups = groupByFields(all, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
   return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
 });
 
-const byClient = derived((model) => indexed(timeoutsOf(model), ({ client }) => client));
+const byClient = derived((model) => groupBy(timeoutsOf(model), ({ client }) => client));
 
 /** The group of timed-out transactions that includes the one that caused this error, if any. */
 export function timeoutsBehind(model: Model, { code, request, details }: Failure): Timeouts | undefined {

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
@@ -81,7 +81,7 @@ export const causingChanges = derived((model) => {
     return [code, failure.broker.clusterId, failure.topic, sender];
   };
   const failures = inOrder([...failuresOf(model)]);
-  for (const alike of grouped(failures, symptomOf)) {
+  for (const alike of groupByFields(failures, symptomOf)) {
     const candidates = candidatesFor(model, alike);
     for (const failure of alike) {
       const causingChange = candidates.findLast((each) => each.causes(failure) && wasInEffect(model, each, failure));
@@ -106,7 +106,7 @@ const aclSuspects = derived((model) =>
 );
 
 /** The candidate changes by topic name. The key is null for changes that are not limited to one topic. */
-const suspectsByTopic = derived((model) => indexed(allSuspects(model), ({ change }) => topicOfChange(change)));
+const suspectsByTopic = derived((model) => groupBy(allSuspects(model), ({ change }) => topicOfChange(change)));
 
 /** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
 const suspectsWithUnknownIds = derived((model) =>
@@ -154,7 +154,7 @@ function errorsBeganAfter(model: Model, causingChange: CausingChange, onset: Fai
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
 export const fixingChanges = derived((model) => {
   const fixes = new Set<CausingChange['change']>();
-  for (const [causingChange, entries] of indexed(causingChanges(model), ([, causingChange]) => causingChange)) {
+  for (const [causingChange, entries] of groupBy(causingChanges(model), ([, causingChange]) => causingChange)) {
     // If the old value is known, `isUndo` already says whether it was restored.
     if (!('from' in causingChange.change) || causingChange.change.from.value !== null) continue;
     const failures = entries.map(([failure]) => failure);

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../protocol/schema/acls.ts';
@@ -12,9 +12,9 @@ import { flowsByClient } from '../../entities/topics.ts';
 import { derived, type Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
-const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
+const writersById = derived(({ transactions }) => groupBy(transactions.writers.values(), ({ transactionalId }) => transactionalId));
 const creationsByClient = derived(({ configs }) =>
-  indexed(
+  groupBy(
     configs.writes().filter((write) => isCreation(write) && isAccepted(write)),
     ({ client }) => client,
   ),

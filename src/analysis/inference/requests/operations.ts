@@ -1,4 +1,4 @@
-import { grouped, indexed } from '../../../base/collections.ts';
+import { groupBy, groupByFields } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -54,7 +54,7 @@ function commitsWhatItRead(model: Model, request: RequestInfo, topics: readonly 
 
 /** The CreateTopics operations of each topic. */
 export const creations = derived((model) =>
-  indexed(
+  groupBy(
     adminOperations(model).flatMap((each) => (each.kind === 'topic-created' ? each : [])),
     ({ topic }) => topic,
   ),
@@ -65,7 +65,7 @@ export const creations = derived((model) =>
  * target.
  */
 export const adjacentOperations = derived((model) => {
-  const series = grouped(
+  const series = groupByFields(
     adminOperations(model).filter((each) => targetOf(each) !== null),
     (each) => [clusterIdOf(model, each.request.server), targetOf(each)],
   );

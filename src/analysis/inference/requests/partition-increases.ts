@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
@@ -15,7 +15,7 @@ export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
 /** By topic, without the topics that were deleted or created in between. */
 const increasesByTopic = derived((model) => {
   const increases = model.topics.countIncreases.all();
-  const operations = indexed(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
+  const operations = groupBy(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
   const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
     const topic = topicAt(model, name, to.request.server);
     const earlier = (operations.get(topic) ?? []).filter(({ request }) => isAfter(to.request.answeredAt, request.sentAt));
@@ -25,7 +25,7 @@ const increasesByTopic = derived((model) => {
     const isRequested = earlier.some((each) => each.kind === 'partitions-added' && each.count === to.count);
     return isReplaced ? [] : [{ topic, from, to, isRequested }];
   });
-  return indexed(all, ({ topic }) => topic);
+  return groupBy(all, ({ topic }) => topic);
 });
 
 /** The increases that only responses show. The others are admin operations. */

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, leastElapsed, type Span } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -22,7 +22,7 @@ export interface Replacement extends Span {
 
 /** The requests that created and deleted each topic, in order of time. */
 export const creationsAndDeletions = derived((model) =>
-  indexed(
+  groupBy(
     [...adjacentOperations(model).keys()].filter((each) => 'topic' in each),
     ({ topic }) => topic,
   ),
@@ -37,7 +37,7 @@ export const replacements = derived((model): Replacement[] => {
   return [...requested, ...idChangesOf(model).flatMap((change) => unrequested(model, change.topic, change) ?? [])];
 });
 
-const byTopic = derived((model) => indexed(replacements(model), ({ topic }) => topic));
+const byTopic = derived((model) => groupBy(replacements(model), ({ topic }) => topic));
 
 export function lastReplacementOf(model: Model, topic: Topic): Replacement | undefined {
   return byTopic(model)

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import {
   apiKeysOf,
   DESCRIBE_CONFIGS,
@@ -153,7 +153,7 @@ export function isFatalToProducer(model: Model, failure: Failure): boolean {
 }
 
 const produceFailures = derived((model) =>
-  indexed(
+  groupBy(
     failuresOf(model).filter(({ request, code }) => request.apiKey === PRODUCE && code !== THROTTLED),
     ({ request }) => request.client,
   ),
@@ -207,7 +207,9 @@ export function outageBehindFailure(model: Model, { code, request, topic, first,
 /** The reportable errors of one family, grouped by cause and cluster. */
 export function errorsByCause(model: Model, family: ReportableError['family']): NonEmpty<ReportableError>[] {
   const errors = reportedErrors(model).filter((each) => each.family === family);
-  return [...indexed(errors, ({ cause }) => cause).values()].flatMap((same) => grouped(same, ({ failure }) => failure.broker.clusterId));
+  return [...groupBy(errors, ({ cause }) => cause).values()].flatMap((same) =>
+    groupByFields(same, ({ failure }) => failure.broker.clusterId),
+  );
 }
 
 /**
@@ -220,7 +222,7 @@ export function errorGroups(
   identity: (failure: Failure) => unknown,
 ): NonEmpty<ReportableError>[] {
   return errorsByCause(model, family).flatMap((errors) => {
-    const groups = grouped(errors, ({ failure }) => identity(failure));
-    return groups.length <= MAX_GROUPS ? groups : grouped(errors, ({ failure }) => [failure.request.apiKey, failure.code]);
+    const groups = groupByFields(errors, ({ failure }) => identity(failure));
+    return groups.length <= MAX_GROUPS ? groups : groupByFields(errors, ({ failure }) => [failure.request.apiKey, failure.code]);
   });
 }

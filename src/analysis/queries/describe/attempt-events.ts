@@ -1,4 +1,4 @@
-import { countWhile, grouped, unique } from '../../../base/collections.ts';
+import { countWhile, groupByFields, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -43,7 +43,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
     .filter((each) => isFailed(each) && !isOfOtherProcess(each) && !lacksOneDirection(model, each));
   const own = new Set(subjects.clients);
   const isShared = (host: string) => own.size > 0 && hasOtherClients(facts, host, own);
-  return grouped(failed, (each) => [`${each.server}`, each.outcome, beginningOf(each), subjects.brokers.length > 0 || each.host]).map(
+  return groupByFields(failed, (each) => [`${each.server}`, each.outcome, beginningOf(each), subjects.brokers.length > 0 || each.host]).map(
     (alike) => ({
       ...spanOf(alike.map(({ first }) => first)),
       weight: alike.length / 2,

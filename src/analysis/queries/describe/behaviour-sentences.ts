@@ -1,4 +1,4 @@
-import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -44,12 +44,12 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
 
 /** Requests of several APIs can wait at the same time, so the shares may add up to more than 100 %. */
 function waitingSentence(facts: PageFacts, usages: readonly ApiUsage[], all: readonly ClientBehaviour[]): Message | false {
-  const activeMillis = sumOf([...indexed(usages, ({ request }) => request.client).values()], (own) => {
+  const activeMillis = sumOf([...groupBy(usages, ({ request }) => request.client).values()], (own) => {
     const { first, last } = spanOf(own.map(({ request, last }) => ({ first: request.sentAt, last })));
     return elapsed(first, last);
   });
   const shares = Array.from(
-    indexed(usages, ({ request }) => request.apiKey),
+    groupBy(usages, ({ request }) => request.apiKey),
     ([apiKey, same]) => ({
       apiKey,
       percent: (100 * 1000 * sumOf(all, ({ waits }) => waits.get(apiKey)?.seconds ?? 0)) / activeMillis,

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
@@ -114,7 +114,7 @@ function changeEvents({ model }: PageFacts, changes: readonly ConfigChange[], ac
     const what = mayDeleteNothing ? 'any key' : [isFollowingLogger || key, from.value, to, edit?.value];
     return [by?.client.serial, resource.type, effect, op, what];
   };
-  return grouped(changes, sameAs).map((alike) => ({
+  return groupByFields(changes, sameAs).map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
     // A long list drops the writes without effect first, and then the changes without a known author.
     weight: alike[0].effect === 'none' ? 1 : alike[0].by === null ? 2 : 3,
@@ -126,11 +126,11 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
   const [change] = changes;
   const { by, op, effect, inherited } = change;
   const config = configsMessage(changes);
-  const configs = grouped(changes, ({ resource, key }) => [resource.name, key]);
+  const configs = groupByFields(changes, ({ resource, key }) => [resource.name, key]);
   const times = repeatsOf(changes.length, configs.length);
   if (by === null)
     return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it is inherited' : ''}${times}`];
-  const ofEachKey = grouped(changes.toReversed(), ({ key }) => key).map(([last]) => last);
+  const ofEachKey = groupByFields(changes.toReversed(), ({ key }) => key).map(([last]) => last);
   return [
     message`${actor(by)} ${actionMessage(change, config)}${times}`,
     op === 'RESET' && plain('its AlterConfigs request left that key out, and such a request replaces all overrides'),
@@ -153,7 +153,7 @@ function writeEvents(facts: PageFacts, writes: readonly ConfigWrite[], actor: Ac
     [client.serial, apiKey, resource.type],
     [edits, layout, errorCode, validateOnly],
   ];
-  return grouped(writes, sameAs).map((alike) => ({
+  return groupByFields(writes, sameAs).map((alike) => ({
     ...spanOf(alike.map(({ sentAt }) => sentAt)),
     weight: 2,
     text: () => writeSentences(facts, alike, actor),
@@ -210,7 +210,7 @@ function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
 }
 
 function operationEvents(facts: PageFacts, operations: readonly Operation[], actor: Actor): Event[] {
-  return grouped(operations, (each) => [each.request.client.serial, { ...each, request: null, target: null }]).map((alike) => ({
+  return groupByFields(operations, (each) => [each.request.client.serial, { ...each, request: null, target: null }]).map((alike) => ({
     ...spanOf(alike.map(({ request }) => request.sentAt)),
     weight: 3,
     text: () => {

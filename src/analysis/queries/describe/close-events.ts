@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { ResponseState } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
@@ -70,7 +70,7 @@ export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
     beganWithReset,
     closer === 'server' ? `${request.server}` : request.apiKey,
   ];
-  return grouped(closes, kindOf).map((alike) => ({
+  return groupByFields(closes, kindOf).map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
     weight: alike.length,
     text: () => [message`${whoClosed(model, subjects, alike)}, ${whenClosed(alike)}`, ...requestFacts(model, alike)],

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { describedValueText, meaningOf, SENSITIVE, sourceText, visibleText } from '../../../base/text/config-values.ts';
 import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Configured } from '../../../configs/last-values.ts';
@@ -193,9 +193,9 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
   const { hasKey } = facts.options;
   const families: (readonly [LastValue, readonly LastValue[]])[] = hasKey
     ? all.filter(({ key }) => hasKey(key)).map((last) => [last, [last]] as const)
-    : [...indexed(all, headOf)];
+    : [...groupBy(all, headOf)];
   const level = (last?: LastValue) => (!last?.value ? null : LOG_LEVELS.test(last.value) ? plain(last.value) : name('value', last.value));
-  const counts = Array.from(indexed(all, ({ value }) => value).values(), (same) => message`${same.length} at ${level(same[0]) ?? '?'}`);
+  const counts = Array.from(groupBy(all, ({ value }) => value).values(), (same) => message`${same.length} at ${level(same[0]) ?? '?'}`);
   return table(
     facts,
     title,
@@ -265,7 +265,7 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
 
 /** Groups the parts of one cluster and type that have the same values. */
 function alike({ model }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[] {
-  return grouped(parts, ({ configured: { resource, server }, values }) => [
+  return groupByFields(parts, ({ configured: { resource, server }, values }) => [
     resource.type,
     clusterIdOf(model, server),
     values.map((last) => [last.key, last.value, sourceOf(last), last.caveat]),

@@ -1,4 +1,4 @@
-import { indexed, maxOf } from '../../../base/collections.ts';
+import { groupBy, maxOf } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { message, plain } from '../../../contract/message.ts';
@@ -53,7 +53,7 @@ function oldRecords(facts: PageFacts, configured: Configured): ConfigSymptom[] {
 /** A broker leaves a key of another resource type out of its response, without an error (`ConfigHelper.createResponseConfig`). */
 function misplacedKeys({ scope }: PageFacts, { resource }: Configured): ConfigSymptom[] {
   const absent = resource.descriptions.flatMap(({ absentKeys, first, last }) => (scope.overlaps(first, last) ? absentKeys : []));
-  return Array.from(indexed(new Set(absent), (key) => misplacedText(resource.type, key))).flatMap(([reason, keys]) => {
+  return Array.from(groupBy(new Set(absent), (key) => misplacedText(resource.type, key))).flatMap(([reason, keys]) => {
     if (reason === null) return [];
     const asked = message`a client asked for ${say.listed(keys.map(say.configKey))}, and got no value`;
     return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${plain(reason)}`] };

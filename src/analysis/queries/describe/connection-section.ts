@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
@@ -61,7 +61,7 @@ function isOpenedIn({ scope }: PageFacts, { attempts, answer, first }: Connectio
   return attempts > 0 && answer === 'accepted' && scope.overlaps(first);
 }
 
-export const profilesByHost = oncePerCapture(({ model }) => indexed(model.profiles.all(), ({ client }) => client.host));
+export const profilesByHost = oncePerCapture(({ model }) => groupBy(model.profiles.all(), ({ client }) => client.host));
 
 export function hasOtherClients(facts: PageFacts, host: string, own: ReadonlySet<Client>): boolean {
   return (profilesByHost(facts).get(host) ?? []).some(({ client }) => !own.has(client));
@@ -78,7 +78,7 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
   const chosen = connectionsAbout(facts, [...clients, ...ownHosts]).filter(
     (each) => facts.clientOf(each) !== null || (isForKafka(model, each.server) && mayBeOwn(each)),
   );
-  const byServer = [...indexed(chosen, ({ server }) => server)];
+  const byServer = [...groupBy(chosen, ({ server }) => server)];
   const open = connectionsLeftOpen(facts, chosen);
   const idle = open.map(({ last }) => elapsed(last, end)).filter((idleMillis) => idleMillis >= 0);
   const advertised = clients.flatMap((client) => model.bootstraps.unfinished.get(client)?.advertised ?? []);

@@ -1,6 +1,6 @@
 // The lines below a page's title that say what the capture lacks, and so what "none seen" is worth. If it lacks nothing, they say nothing.
 
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
@@ -118,7 +118,7 @@ export function brokerCaveats(facts: PageFacts, broker: Broker): Sentences {
 export function damageCaveat(usages: PageFacts['usages']): Message | false {
   const damagedUsages = usages.filter(({ request, damaged }) => damaged > 0 && recordApis.has(request.apiKey));
   const counts = Array.from(
-    indexed(damagedUsages, ({ request }) => request.apiKey),
+    groupBy(damagedUsages, ({ request }) => request.apiKey),
     ([apiKey, all]) => message`${say.number(sumOf(all, ({ damaged }) => damaged))} ${say.api(apiKey)}`,
   );
   return counts.length > 0 && message`counts may be too low, since some exchanges can't be read whole: ${say.listed(counts)}`;

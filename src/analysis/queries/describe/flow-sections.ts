@@ -1,4 +1,4 @@
-import { grouped, indexed, interned, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, interned, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -63,7 +63,7 @@ function rowsOf({ model, isFull }: PageFacts, flows: readonly Flow[], { about }:
     const hosts = unique(service.clients, ({ host }) => host);
     return hosts.length > 1 ? say.counted(hosts.length, 'host') : say.host(service.clients[0].host);
   };
-  return [...indexed(flows, ({ topic }) => topic).values()].flatMap(
+  return [...groupBy(flows, ({ topic }) => topic).values()].flatMap(
     (ofTopic) =>
       flowsByService(model, ofTopic, MAX_INSTANCE_ROWS)?.map((service) => {
         const sum = service.items.reduce(joinFlows);
@@ -203,7 +203,7 @@ const lossesInFlows = lookup(
 /** A row for each run of lost records of the page's writers. */
 export function lossSection(facts: PageFacts, { flows, about }: FlowView): Section {
   const losses = lossesInFlows(facts, flows.filter(({ role }) => role === 'producer').map(flowKey));
-  const runs = grouped(losses, ({ request, partition, missingAt }) => [
+  const runs = groupByFields(losses, ({ request, partition, missingAt }) => [
     request.client.serial,
     request.endpoint,
     partition,
@@ -266,7 +266,7 @@ function writeSentences({ request, recordsDeduplicated: again }: Flow, sent: Pag
   ];
 }
 
-const deliveriesByFlow = oncePerCapture(({ shareDeliveries }) => indexed(shareDeliveries, flowKey));
+const deliveriesByFlow = oncePerCapture(({ shareDeliveries }) => groupBy(shareDeliveries, flowKey));
 
 export function readSection(facts: PageFacts, title: string, view: FlowView): Section {
   const flows = view.flows.filter(({ role }) => role === 'consumer');

@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
@@ -126,7 +126,7 @@ export function joinedText(facts: PageFacts, { isNew, generation, request, sessi
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
 export function memberNames(facts: PageFacts, members: readonly Member[]): (member: Member) => Message {
-  const byId = indexed(members, ({ lastRequest }) => lastRequest.client.id);
+  const byId = groupBy(members, ({ lastRequest }) => lastRequest.client.id);
   const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ lastRequest }) => lastRequest.endpoint).length]));
   const nameOf = clientNames(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]));
   return (member) => {
@@ -152,7 +152,7 @@ function subscriptionOf(facts: PageFacts, latest: MemberTopics | undefined): Lis
 /** `orders [0 to 3]`; the topics with the most partitions come first. */
 function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List | Message | null {
   if (latest?.assignment === undefined) return null;
-  const byTopic = [...indexed(assignedPartitions(facts.model, latest), ({ topic }) => topic)];
+  const byTopic = [...groupBy(assignedPartitions(facts.model, latest), ({ topic }) => topic)];
   const parts = byTopic
     .sort(([, one], [, other]) => other.length - one.length)
     .map(([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
@@ -189,7 +189,7 @@ function memberSentences(facts: PageFacts, members: readonly Member[]): Message[
       message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`,
     ];
   });
-  const reasons = indexed(
+  const reasons = groupBy(
     members.flatMap(({ end }) => (end?.reason && facts.hasHappened(end.request.sentAt) ? { ...end.request, reason: end.reason } : [])),
     ({ reason }) => reason,
   );

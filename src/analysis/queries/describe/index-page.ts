@@ -1,4 +1,4 @@
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { capturePointText } from '../../../contract/capture-point.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
@@ -36,7 +36,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const hasIds = brokers.some(({ nodeId }) => nodeId !== null);
   const kindOf = (broker: Broker) =>
     broker.isController ? 'controller' : hasIds && broker.nodeId === null ? 'unidentified listener' : 'broker';
-  const servers = Object.fromEntries(indexed(brokers, kindOf));
+  const servers = Object.fromEntries(groupBy(brokers, kindOf));
   const counts = Object.entries({ topic: topics, group: groups, client: clients, ...servers }).filter(([, all]) => all.length > 0);
   // With --key, or for a resource that has nothing but configs, the question is about configs alone.
   const isOfConfigs = facts.options.hasKey !== null || (isChosen && counts.length === 0);
@@ -89,7 +89,7 @@ function clusterColumn<Item extends { readonly clusterId: string | null }>({ mod
 
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
 function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
-  const flows = indexed(facts.flows, ({ topic }) => topic);
+  const flows = groupBy(facts.flows, ({ topic }) => topic);
   const volume = (role: Flow['role'], member: 'records' | 'bytes') => (topic: Topic) =>
     volumeOf(facts, flows.get(topic) ?? [], role, member);
   const bytesOf = (topic: Topic) => sumOf(flows.get(topic) ?? [], ({ bytes }) => bytes);
@@ -120,7 +120,7 @@ function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
 export function groupSection(facts: PageFacts, groups: readonly Group[], topic?: Topic): Section {
   const { model } = facts;
   const isShown = (each: Topic) => topic === undefined || each.likely === topic.likely;
-  const offsets = indexed(topic ? offsetsAbout(facts, [topic.likely]) : facts.offsets, ({ group }) => group);
+  const offsets = groupBy(topic ? offsetsAbout(facts, [topic.likely]) : facts.offsets, ({ group }) => group);
   const rows = groups.map((group) => {
     const [flows, own] = [flowsAbout(facts, [group]), offsets.get(group) ?? []];
     const named = [...[...flows, ...own].map((each) => each.topic), ...(topicsByGroup(model).get(group) ?? [])];
@@ -153,7 +153,7 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
 }
 
 function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
-  const usages = indexed(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
+  const usages = groupBy(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
     return broker.isController ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));

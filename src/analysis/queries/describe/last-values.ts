@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { Configured, LastConfig } from '../../../configs/last-values.ts';
 import { timeOf, updatesOf } from '../../../configs/updates.ts';
 import type { LastValueRow } from '../../../contract/description.ts';
@@ -68,7 +68,7 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
   };
 }
 
-const resourcesByName = derived((model) => indexed(configuredResources(model), ({ resource }) => resource.name));
+const resourcesByName = derived((model) => groupBy(configuredResources(model), ({ resource }) => resource.name));
 
 export function configsOf(
   { model }: Pick<Scope, 'model'>,

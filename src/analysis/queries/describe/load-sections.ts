@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
@@ -130,8 +130,8 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
   const logs = facts.brokers.logs.get(broker) ?? [];
   const hasPeers = facts.brokers.members.length > 1 || facts.brokers.logs.size > 1 || volumeAt(logs, 'bytesReplicated') !== null;
   if (!hasPeers && !facts.isFull) return { title: 'Topics' };
-  const led = indexed(facts.brokers.led.get(broker) ?? [], ({ topic }) => topic);
-  const byTopic = indexed(logs, ({ topic }) => topic);
+  const led = groupBy(facts.brokers.led.get(broker) ?? [], ({ topic }) => topic);
+  const byTopic = groupBy(logs, ({ topic }) => topic);
   const logsOf = (topic: Topic) => byTopic.get(topic) ?? [];
   const bytesOf = (topic: Topic) =>
     sumOf(logsOf(topic), (log) => (log.bytesProduced ?? 0) + (log.bytesConsumed ?? 0) + (log.bytesReplicated ?? 0));

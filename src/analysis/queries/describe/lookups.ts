@@ -1,7 +1,7 @@
 // A report has a page for each subject, so a page must not search the lists of the whole capture. This file indexes those lists by what
 // their items are about. Each index is built when a page first needs it.
 
-import { indexed, interned } from '../../../base/collections.ts';
+import { groupBy, interned } from '../../../base/collections.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { isCommitted } from '../lag.ts';
 import { flowKey } from '../traffic.ts';
@@ -64,7 +64,7 @@ export const sentToTopics = lookup(
   ({ topic }) => [topic.likely],
 );
 
-export const sentByFlow = oncePerCapture(({ sent }) => indexed(sent, flowKey));
+export const sentByFlow = oncePerCapture(({ sent }) => groupBy(sent, flowKey));
 
 export const clientOffsetsInTopics = lookup(
   ({ clientOffsets }) => [...clientOffsets.values()].flat(),

@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, messageText, plain } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -70,7 +70,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
 /** The member that took each member's place in its client. A client that has several members at once has no entries. */
 const successors = derived((model) => {
   const next = new Map<Member, Member | undefined>();
-  for (const all of indexed(model.groups.members(), ({ lastRequest }) => lastRequest.client).values()) {
+  for (const all of groupBy(model.groups.members(), ({ lastRequest }) => lastRequest.client).values()) {
     const isSequence = all.every(({ request }, at) => !isAfter(all[at - 1]?.lastRequest.sentAt ?? request.sentAt, request.sentAt));
     if (isSequence) for (const [at, member] of all.entries()) next.set(member, all[at + 1]);
   }

@@ -1,4 +1,4 @@
-import { grouped, indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { message, plain } from '../../../contract/message.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -48,7 +48,7 @@ export function offsetSection(
     plain(
       group && facts.scope.filter?.options.until === undefined && showsAllMembers(facts.model, group) ? 'nobody' : 'nobody in the capture',
     );
-  const rows = grouped(
+  const rows = groupByFields(
     all.map((progress) => ({ index: progress.partition.index, values: valuesOf(facts, progress) })),
     ({ values }) => values,
   ).map((same) => ({ indexes: same.map(({ index }) => index), ...same[0].values }));
@@ -131,7 +131,7 @@ function progressOf(
 ): Progress[] {
   const { model } = facts;
   const byPartition = <Item extends { readonly partition: Partition }>(items: readonly Item[]) =>
-    indexed(items, ({ partition }) => partition.likely);
+    groupBy(items, ({ partition }) => partition.likely);
   const members = group ? assigneesOf(facts, group) : [];
   const present = members.filter(({ isGone }) => !isGone);
   const assignments = (of: readonly Assignee[]) =>

@@ -1,4 +1,4 @@
-import { grouped, indexed, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { groupAt } from '../../entities/groups.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
@@ -31,7 +31,7 @@ export function offsetSentences(facts: PageFacts, positions: readonly FetchPosit
 
 /** The topics in which a group has a lag only because it keeps its old offsets. */
 export function unsubscribedSentences(facts: PageFacts, offsets: readonly CommittedOffset[]): Message[] {
-  return grouped(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((same) => {
+  return groupByFields(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((same) => {
     const [{ group, topic }] = same;
     if (!isUnsubscribed(facts.model, same, facts.end)) return [];
     const lag = lagSum(same);
@@ -139,7 +139,7 @@ const uncommittedInGroups = lookup(
 /** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
 function lossSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {
   const { model } = facts;
-  const byPartition = indexed(offsets, ({ partition }) => partition);
+  const byPartition = groupBy(offsets, ({ partition }) => partition);
   const groups = unique(offsets, ({ group }) => group);
   const losses = uncommittedInGroups(facts, groups).flatMap((event) => {
     const { partition, request, at } = inPartition(model, event);

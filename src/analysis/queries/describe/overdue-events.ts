@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
@@ -35,7 +35,7 @@ const overtakenOf = lookup(({ model }) => model.connections.overtaken.all(), cli
 export function overdueRequests(facts: PageFacts, subjects: Subjects): Event[] {
   const { model, end } = facts;
   const own = [...subjects.clients, ...subjects.brokers.flatMap(({ servers }) => servers)];
-  const waits = indexed(longWaitsOf(facts, own), ({ request }) => isOverdue(model, request));
+  const waits = groupBy(longWaitsOf(facts, own), ({ request }) => isOverdue(model, request));
   const [overdue = [], justified = []] = [waits.get(true), waits.get(false)];
   const [ahead] = justified.flatMap(({ behind }) => (behind && allowedMillis(behind) > 0 ? behind : []));
   return [

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { type Message, plain } from '../../../contract/message.ts';
 import { type Instant, isoTime } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
@@ -121,7 +121,7 @@ export class PageFacts {
     this.brokers = new BrokerQuery(scope, details.nodes, this.leaders);
     this.replicas = new ReplicaQuery(scope, details.replicas, this.leaders);
     this.flows = flowsOf(model, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
-    this.#logs = indexed(
+    this.#logs = groupBy(
       [...logsOf(model, counts.offsets.traffic).values()].filter(({ topic }) => topic.hasGuessedName),
       likely,
     );
@@ -135,7 +135,7 @@ export class PageFacts {
     this.failures = failurePartsOf(model, counts.requests.errors);
     this.failuresByServer = details.errorsByServer ? failurePartsOf(model, details.errorsByServer) : this.failures;
     this.connections = tcpConnections(model).filter(({ first, ended }) => scope.overlaps(first, ended));
-    const used = indexed(
+    const used = groupBy(
       this.connections.filter((each) => this.clientOf(each) !== null),
       ({ broker }) => broker,
     );
@@ -143,25 +143,25 @@ export class PageFacts {
     this.usages = [...details.requests.usages.values()];
     this.serverUsages = [...this.usages, ...details.requests.droppedUsages.values()];
     this.damagedUsages = this.serverUsages.filter(({ damaged }) => damaged > 0);
-    this.#damaged = indexed(
+    this.#damaged = groupBy(
       this.usages.filter(({ damaged }) => damaged > 0),
       ({ request }) => request.client,
     );
     this.sent = Array.from(details.partitions.sent.values(), (each) => inPartition(model, each));
-    this.clientOffsets = indexed(
+    this.clientOffsets = groupBy(
       Array.from(details.partitions.offsets.values(), (each) => inPartition(model, each)),
       likely,
     );
-    this.positions = indexed(
+    this.positions = groupBy(
       positionsOf(model).filter(({ request }) => this.hasHappened(request.sentAt)),
       likely,
     );
-    this.listedTopics = indexed(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
+    this.listedTopics = groupBy(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
     const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.request).sentAt);
     this.#participants =
       scope.filter?.options.until === undefined
         ? null
-        : indexed([...model.groups.participants.all()].filter(earlier), ({ member }) => member);
+        : groupBy([...model.groups.participants.all()].filter(earlier), ({ member }) => member);
   }
 
   /** The rules run only when this is first read, since the search for a subject's name needs no findings. */

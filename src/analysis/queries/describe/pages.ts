@@ -2,7 +2,7 @@
 // has, and the files named after the sections build them. What went wrong comes first on every page. A page states only facts: causes are
 // left to the rules, whose findings it lists by title.
 
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { nearest } from '../../../base/text/nearest.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
@@ -90,7 +90,7 @@ export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
   };
 }
 
-const serversByCluster = oncePerCapture(({ model }) => indexed(model.directory.all(), (server) => clusterIdOf(model, server)));
+const serversByCluster = oncePerCapture(({ model }) => groupBy(model.directory.all(), (server) => clusterIdOf(model, server)));
 
 /** `used` are the topics, groups and coordinators that the subjects use: their changes and failures matter to the subjects too. */
 function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
@@ -273,7 +273,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
     return profile ? { client, row: profileRow(model, profile, options.packets) } : [];
   });
   const view = {
-    flows: [...indexed(flows, ({ topic }) => topic).values()].flat(),
+    flows: [...groupBy(flows, ({ topic }) => topic).values()].flat(),
     about: isDivided ? 'services' : clients.length > 1 ? 'clients' : 'client',
   } as const;
   const has = (wanted: Flow['role']) => flows.some(({ role }) => role === wanted);

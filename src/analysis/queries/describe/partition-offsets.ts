@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
@@ -53,7 +53,7 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
   const { lag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.members(offsets);
   if (lag === null) return { lag: null, writtenSince: 0, seconds: null, markers: 0 };
   const known = offsets.filter(hasLag);
-  const byTopic = indexed(offsets, ({ topic }) => topic.likely);
+  const byTopic = groupBy(offsets, ({ topic }) => topic.likely);
   const counts = topics.map((topic) => facts.partitionCountOf(topic)?.value);
   const all = sumOf(topics, (topic) => Math.max(facts.partitionCountOf(topic)?.value ?? 0, byTopic.get(topic)?.length ?? 0));
   const value = lastKnown?.lag ?? lag;

@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { OTHER_FAILURES, type Section } from '../../../contract/description.ts';
 import { isSecurityRisk } from '../../../contract/findings.ts';
 import { type Message, message, plain, typed } from '../../../contract/message.ts';
@@ -126,7 +126,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects, findings: Sec
   const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
   const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.model).has(episode);
   const isShown = (part: FailurePart) => reported.has(part.episode) || !(isRoutine(part) || isOfLeaderChange(part.episode));
-  const kinds = grouped(own.filter(isShown), ({ code, request, details: { login, message: text } }) => [
+  const kinds = groupByFields(own.filter(isShown), ({ code, request, details: { login, message: text } }) => [
     code,
     request.apiKey,
     login?.user,
@@ -166,7 +166,7 @@ function shrunkListings(facts: PageFacts, { clients }: Subjects): Event[] {
 }
 
 function routineCounts(failures: readonly Failure[]): Message[] {
-  const byCode = indexed(failures, ({ code }) => code);
+  const byCode = groupBy(failures, ({ code }) => code);
   return Array.from(byCode, ([code, same]) => message`${say.error(code)} (${say.number(countResponses(same))})`);
 }
 

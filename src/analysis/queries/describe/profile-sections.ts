@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { meaningOf } from '../../../base/text/config-values.ts';
 import type { ResourceDescription } from '../../../configs/facts.ts';
 import { defaultOf, keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
@@ -43,7 +43,7 @@ export function serviceSection(facts: PageFacts, services: readonly Service<Clie
   const mainTopic = (role: Flow['role']) => (service: Service<Client>) => {
     const own = flowsOf(service).filter((flow) => flow.role === role && flow.records > 0);
     const recordsOf = (same: readonly Flow[]) => sumOf(same, ({ records }) => records);
-    const [most] = [...indexed(own, ({ topic }) => topic).values()].sort((one, other) => recordsOf(other) - recordsOf(one));
+    const [most] = [...groupBy(own, ({ topic }) => topic).values()].sort((one, other) => recordsOf(other) - recordsOf(one));
     return most ? topicName(most[0].topic) : null;
   };
   const groupsOf = (service: Service<Client>) => {
@@ -84,7 +84,7 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
   // Each unusual sentence has a row, and the others share one.
   const rows = profiles.flatMap(({ client, row }) =>
     Array.from(
-      indexed(
+      groupBy(
         row.lines.filter((line) => textOf(line)?.length && (line.isUnusual || !isOnlyUnusual)),
         (line) => line.isUnusual && line,
       ).values(),
@@ -136,12 +136,12 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
   );
   if (all.length === 0) return { title: 'Settings', note: plain('not seen') };
   const { isFull } = facts;
-  const byKey = [...indexed(all, ({ key }) => key).values()].filter(([{ key }]) => isFull || !isShownElsewhere(key));
+  const byKey = [...groupBy(all, ({ key }) => key).values()].filter(([{ key }]) => isFull || !isShownElsewhere(key));
   const shown = byKey.filter((same) => isFull || !same.every((each) => isDefault(each) && each.value === same[0].value));
   const rankOf = (same: readonly Setting[]) => (same.some(isChanged) ? 2 : same.every(isDefault) ? 0 : 1);
   const rows = shown
     .sort((one, other) => rankOf(other) - rankOf(one))
-    .flatMap((same) => grouped(same, ({ row, key, value, byDefault }) => [keyInLibrary(row, key), value, byDefault]));
+    .flatMap((same) => groupByFields(same, ({ row, key, value, byDefault }) => [keyInLibrary(row, key), value, byDefault]));
   const [library, ...otherLibraries] = unique(all, ({ row }) => libraryOf(row)?.name);
   const whose = plain(otherLibraries.length > 0 ? "their libraries'" : `${library}'s`);
   const hidden = byKey.length - shown.length;

@@ -1,4 +1,4 @@
-import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
@@ -27,10 +27,10 @@ export interface Reading {
 /** Returns a lookup of what each flow read of each partition. */
 export const readingsOf = oncePerCapture((facts): ((flow: Flow) => Reading[]) => {
   const keyOf = ({ request, topic }: Pick<Flow, 'request' | 'topic'>) => `${request.client.serial} ${topic.likely.serial}`;
-  const fetched = indexed([...facts.clientOffsets.values()].flat(), keyOf);
-  const acquired = indexed(facts.shareDeliveries, keyOf);
+  const fetched = groupBy([...facts.clientOffsets.values()].flat(), keyOf);
+  const acquired = groupBy(facts.shareDeliveries, keyOf);
   return (flow) => [
-    ...Array.from(indexed(fetched.get(keyOf(flow)) ?? [], ({ partition }) => partition.likely))
+    ...Array.from(groupBy(fetched.get(keyOf(flow)) ?? [], ({ partition }) => partition.likely))
       .map(([partition, all]) => fetchReading(facts, partition, all))
       .filter(({ began, lastRecord }) => began !== null || lastRecord !== null),
     ...(acquired.get(keyOf(flow)) ?? []).map(({ partition, request, firstOffset: offset, lastOffset }) => ({

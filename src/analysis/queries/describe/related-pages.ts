@@ -1,6 +1,6 @@
 // Chooses the commands that end a page on the terminal. The report links to all related pages instead.
 
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { exactPattern } from '../../../contract/exact-pattern.ts';
 import type { Message } from '../../../contract/message.ts';
@@ -32,7 +32,7 @@ export function pagesWithTrouble({ findings }: PageFacts, { title, sections, rel
 
 /** The first few pages, each of another kind. */
 export function firstOfEachKind(related: DescribePage['related']): DescribePage['related'] {
-  const byKind = indexed(related, ([option]) => option);
+  const byKind = groupBy(related, ([option]) => option);
   return Array.from(byKind.values(), ([first]) => first).slice(0, MAX_COMMANDS);
 }
 

@@ -1,4 +1,4 @@
-import { grouped, indexed, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
@@ -94,8 +94,8 @@ export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section
   const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
   const replicas = mayHaveRows ? facts.visit(partitions).flatMap(replicasOf) : [];
   const outOfSync = (same: readonly Replica[]) => same.filter(({ row }) => row.isInSync === false && !row.isAdding).length;
-  const rows = [...indexed(replicas, ({ leader }) => leader).values()]
-    .flatMap((same) => [...indexed(same, ({ row }) => row.broker).values()])
+  const rows = [...groupBy(replicas, ({ leader }) => leader).values()]
+    .flatMap((same) => [...groupBy(same, ({ row }) => row.broker).values()])
     .filter((same) => same.some(({ fetch }) => fetch !== null) || outOfSync(same) > 0);
   return table(
     facts,
@@ -117,7 +117,7 @@ export function leaderChangeSection(facts: PageFacts, topic: Topic): Section {
   return table(
     facts,
     'Leader changes',
-    grouped(moves, ({ first, from, to }) => [facts.when(first), from.leader, to.leader, to.leaderEpoch]),
+    groupByFields(moves, ({ first, from, to }) => [facts.when(first), from.leader, to.leader, to.leaderEpoch]),
     [
       { heading: 'first seen', of: ([{ first }]) => facts.when(first) },
       { heading: 'partition', of: (same) => numberList(same.map(({ partition }) => partition.index)) },

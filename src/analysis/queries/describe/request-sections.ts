@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
@@ -51,7 +51,7 @@ export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[
 
 export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], isOfClient: boolean): Section {
   if (usages.length === 0) return { title: 'Requests', absent: 'requests' };
-  const byApi = Array.from(indexed(usages, ({ request }) => request.apiKey).values(), (same) => apiTotals(facts, same));
+  const byApi = Array.from(groupBy(usages, ({ request }) => request.apiKey).values(), (same) => apiTotals(facts, same));
   return table(
     facts,
     'Requests',
@@ -88,7 +88,7 @@ function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
   };
 }
 
-const overdueByClient = derived((model) => indexed(requestsOverdue(model), ({ client }) => client));
+const overdueByClient = derived((model) => groupBy(requestsOverdue(model), ({ client }) => client));
 
 /** The overdue requests with the client, server and API of this one. */
 function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: RequestInfo): number {
@@ -122,10 +122,10 @@ export function clientSection(
   connections: readonly Connection[] | null,
 ): Section {
   if (clients.length === 0) return { title: 'Clients', absent: 'clients' };
-  const byClient = indexed(usages, ({ request }) => request.client);
+  const byClient = groupBy(usages, ({ request }) => request.client);
   const usagesOf = (client: Client) => byClient.get(client) ?? [];
-  const byOwner = indexed(connections ?? [], (each) => facts.clientOf(each));
-  const flows = indexed(connections ? [] : facts.flows, ({ request }) => request.client);
+  const byOwner = groupBy(connections ?? [], (each) => facts.clientOf(each));
+  const flows = groupBy(connections ? [] : facts.flows, ({ request }) => request.client);
   const rows = clientsOrServices(facts, clients, usagesOf).map((row) => {
     const own = row.clients.flatMap(usagesOf);
     const opened = row.clients.flatMap((client) => byOwner.get(client) ?? []);
@@ -169,7 +169,7 @@ function clientsOrServices({ model, style }: PageFacts, clients: readonly Client
     cell: () => (client.id ? name('client', client.id) : plain('(no id)')),
   });
   if (clients.length <= style.maxRows) return clients.map(single);
-  return grouped(clients, (client) => [outweighingApi(usagesOf(client))])
+  return groupByFields(clients, (client) => [outweighingApi(usagesOf(client))])
     .flatMap((alike) => byService(model, alike, (client) => client))
     .map((service) =>
       service.clients.length === 1
@@ -179,7 +179,7 @@ function clientsOrServices({ model, style }: PageFacts, clients: readonly Client
 }
 
 function outweighingApi(usages: readonly ApiUsage[]): number | undefined {
-  return apiOutweighingRecords(Array.from(indexed(usages, ({ request }) => request.apiKey).values(), apiCounts))?.apiKey;
+  return apiOutweighingRecords(Array.from(groupBy(usages, ({ request }) => request.apiKey).values(), apiCounts))?.apiKey;
 }
 
 /** Admin tools send this before their actual request. */
@@ -188,7 +188,7 @@ const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as
 
 /** One of the flows of that role and topic which have the most bytes together. */
 function largestFlow(flows: readonly Flow[]): Flow | undefined {
-  const byWork = indexed(flows, ({ role, topic }) => `${role} ${topic.serial}`);
+  const byWork = groupBy(flows, ({ role, topic }) => `${role} ${topic.serial}`);
   const totals = Array.from(byWork.values(), (same) => ({ flow: same[0], bytes: sumOf(same, ({ bytes }) => bytes) }));
   return totals.sort((one, other) => other.bytes - one.bytes)[0]?.flow;
 }
@@ -199,7 +199,7 @@ function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): List 
   if (main !== undefined) return say.api(main);
   if (largest !== undefined)
     return message`${verbs[largest.role]} ${largest.topic.isUnnamed ? 'an unnamed topic' : topicName(largest.topic)}`;
-  const byApi = indexed(usages, ({ request }) => request.apiKey);
+  const byApi = groupBy(usages, ({ request }) => request.apiKey);
   const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
   const all = [...byApi.keys()];
   const work = all.filter((apiKey) => !preparingApis.has(apiKey));
@@ -212,7 +212,7 @@ function mainWork(largest: Flow | undefined, usages: readonly ApiUsage[]): List 
 /** The client that sent the most requests; none if there are none. */
 export function busiestClient(usages: readonly ApiUsage[]): Client[] {
   const counts = Array.from(
-    indexed(usages, ({ request }) => request.client),
+    groupBy(usages, ({ request }) => request.client),
     ([client, own]) => ({ client, count: sumOf(own, ({ requests }) => requests) }),
   );
   return counts
@@ -223,7 +223,7 @@ export function busiestClient(usages: readonly ApiUsage[]): Client[] {
 
 /** How a client's requests are spread over the brokers; left out for one broker without a rack. */
 export function destinationSection(facts: PageFacts, usages: readonly ApiUsage[]): Section {
-  const byBroker = indexed(usages, ({ request }) => brokerAt(facts.model, request.server));
+  const byBroker = groupBy(usages, ({ request }) => brokerAt(facts.model, request.server));
   const rows = Array.from(byBroker, ([broker, own]) => ({ broker, own, rack: facts.brokers.rackOf(broker) }));
   const isShown = rows.length > 1 || (facts.brokers.members.length > 1 && rows.some(({ rack }) => rack !== null));
   return table(

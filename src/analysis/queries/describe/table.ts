@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import { bytesText, millisText } from '../../../base/text/quantities.ts';
 import type { Section, SectionRow } from '../../../contract/description.ts';
@@ -66,7 +66,7 @@ export function table<Item>(
   const wanted = given.filter((column) => column !== false);
   const isFolded = items.length > maxRows && wanted.some(({ isName }) => isName);
   const rows = isFolded
-    ? grouped(items, (item) => wanted.map((column) => column.isName || whole(column.of(item))))
+    ? groupByFields(items, (item) => wanted.map((column) => column.isName || whole(column.of(item))))
     : items.map((item): NonEmpty<Item> => [item]);
   const shown = mostImportant(rows, (equal) => maxOf(equal, weightOf), maxRows);
   const all = wanted.map((column) => ({ ...column, cells: shown.map((equal) => cellOf(column, equal)) }));
@@ -231,7 +231,7 @@ export type ClientName = Pick<Client, 'id' | 'host'>;
 
 /** Names each of some clients by its id, and adds its host if another of them has the same id. */
 export function clientNames(clients: readonly ClientName[]): (client: ClientName) => Message {
-  const byId = indexed(new Set(clients), ({ id }) => id);
+  const byId = groupBy(new Set(clients), ({ id }) => id);
   return ({ id, host }) => {
     const needsHost = !id || (byId.get(id)?.length ?? 0) > 1;
     return say.joined(' on ', id ? name('client', id) : plain('(no id)'), needsHost && say.host(host));

@@ -1,4 +1,4 @@
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { plain } from '../../../contract/message.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
@@ -16,7 +16,7 @@ const MAX_DATE_MILLIS = 8.64e15;
 /** Timestamps this close to the time of the capture are what anyone expects. */
 const RECENT_SECONDS = 300;
 
-const offsetsByFlow = oncePerCapture(({ clientOffsets }) => indexed([...clientOffsets.values()].flat(), flowKey));
+const offsetsByFlow = oncePerCapture(({ clientOffsets }) => groupBy([...clientOffsets.values()].flat(), flowKey));
 
 /** Left out if all records have a recent timestamp of their producer, unless the page is printed in full. */
 export function timestampSection(facts: PageFacts, view: FlowView): Section {

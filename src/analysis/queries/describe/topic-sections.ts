@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { isoTime, parseIsoTime } from '../../../contract/time.ts';
@@ -62,7 +62,7 @@ const partitionsWithTraffic = lookup(
 export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Section {
   const { model, scope, leaders } = facts;
   const sizes = diskSizesOfTopics(facts, [topic]);
-  const replicaSizes = indexed(sizes, ({ partition }) => partition);
+  const replicaSizes = groupBy(sizes, ({ partition }) => partition);
   const diskBytes = (partition: Partition) => maxOf(replicaSizes.get(partition) ?? [], ({ bytes }) => bytes);
   const traffic = logsOf(model, scope.filteredCounts.volumes.traffic);
   const withTraffic = partitionsWithTraffic(facts, [topic.likely]).map(({ index }) => topic.partition(index));
@@ -73,7 +73,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
 
   const writtenTo = writtenCounter(facts, topic, flows);
   const hasMarkers = hasTransactions(topic);
-  const sent = indexed(sentToTopics(facts, [topic.likely]), ({ partition }) => partition);
+  const sent = groupBy(sentToTopics(facts, [topic.likely]), ({ partition }) => partition);
   // With acks=1, records are appended before any response shows a high watermark.
   const firstEndOf = (partition: Partition) => {
     const first = firstValueOf(facts, facts.logOf(partition)?.highWatermark);
@@ -103,7 +103,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
       disk: replicaSizes.has(partition) ? say.bytes(diskBytes(partition)) : null,
     };
   };
-  const rows = grouped(partitions, valuesOf).map((same) => ({ ...valuesOf(same[0]), indexes: same.map(({ index }) => index) }));
+  const rows = groupByFields(partitions, valuesOf).map((same) => ({ ...valuesOf(same[0]), indexes: same.map(({ index }) => index) }));
   const ofEach = (text: Message | null, { length }: readonly number[]) => text && message`${text}${length > 1 ? ' each' : ''}`;
   const [total, withReplicas] = [sumOf([...replicaSizes.keys()], diskBytes), sumOf(sizes, ({ bytes }) => bytes)];
   const replicated = withReplicas > total ? message`, and ${say.bytes(withReplicas)} with the replicas that were described` : [];

@@ -1,4 +1,4 @@
-import { grouped, maxOf } from '../../../base/collections.ts';
+import { groupByFields, maxOf } from '../../../base/collections.ts';
 import type { Chart, Lane } from '../../../contract/overview.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Outage, outages } from '../../inference/brokers/outages.ts';
@@ -23,7 +23,10 @@ function brokersOf(context: OverviewContext, { servers }: Activity) {
     label: server === OTHERS ? OTHERS_LABEL : labelOf(server),
   }));
   const drawn = all.filter(({ isController, label }) => !isController || context.isFeatured(label.subject));
-  return grouped(drawn.length > 0 ? drawn : all, ({ label }) => label.subject).map((listeners) => ({ ...listeners[0].label, listeners }));
+  return groupByFields(drawn.length > 0 ? drawn : all, ({ label }) => label.subject).map((listeners) => ({
+    ...listeners[0].label,
+    listeners,
+  }));
 }
 
 export function latencyChart(context: OverviewContext, activity: Activity): Chart[] {
@@ -59,12 +62,12 @@ export function brokerLanes(context: OverviewContext, activity: Activity): Lane[
         responses === 0 ? [] : band('up', 'up', (edges[index] as number) - UP_MILLIS, (edges[index + 1] as number) + UP_MILLIS),
       ),
   }));
-  const brokers = grouped([...downs, ...ups], ({ subject }) => subject).filter(([{ subject }]) => subject !== OTHERS_LABEL.subject);
+  const brokers = groupByFields([...downs, ...ups], ({ subject }) => subject).filter(([{ subject }]) => subject !== OTHERS_LABEL.subject);
   const lanes = brokers.map((own) => {
     const layers = own.flatMap(({ bands }) => bands);
     return { ...own[0], detail: '', bands: flattened(layers, band('unknown', 'not seen', first, last)) };
   });
-  const alike = grouped(lanes, ({ subject, bands }) => (context.isFeatured(subject) ? subject : bands));
+  const alike = groupByFields(lanes, ({ subject, bands }) => (context.isFeatured(subject) ? subject : bands));
   return context.take(alike, BROKER_LANES, 'broker lane').map(sharedLane);
 }
 

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
 import { type ConfigValue, isStaticValue } from '../../../configs/values.ts';
 import { actionMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
@@ -75,9 +75,9 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
     message`${actionMessage(alike[0], configsMessage(alike))}${alike[0].effect === 'not-applied' ? ', with no effect' : ''}`;
   const problems = new Set(findings.flatMap(({ severity, at }) => (severity === 'problem' ? [at?.number] : [])));
   const events: Event[] = [
-    ...grouped(effective, identity).map((alike) => eventOf(alike, changeMessage)),
+    ...groupByFields(effective, identity).map((alike) => eventOf(alike, changeMessage)),
     ...repeatsAmong(own, model).map((repeats) => eventOf(repeats, repeatsAction)),
-    ...grouped(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]).map((alike) => ({
+    ...groupByFields(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]).map((alike) => ({
       at: alike[0].request.sentAt,
       by: alike[0].request,
       isHarmful: problems.has(alike[0].request.sentAt.number),
@@ -134,7 +134,7 @@ export function configLanes(context: OverviewContext): Lane[] {
   const { model, axis } = context;
   if (axis.edges.length === 0) return [];
   const hasEffect = (change: ConfigChange) => change.op !== 'CREATE' && mayHaveEffect(change);
-  const histories = grouped(model.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
+  const histories = groupByFields(model.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
     model.configs.history.servers.clusterOf(server),
     resource.type,
     resource.name,
@@ -143,7 +143,7 @@ export function configLanes(context: OverviewContext): Lane[] {
   ]);
   const stepKey = (step: ConfigChange) => [step.from.value, step.to.value, step.to.isSet, axis.indexOf((startOf(step) ?? 0) / 1000)];
   const chosen = new Set(chosenChanges(context.scope));
-  const lanes = grouped(
+  const lanes = groupByFields(
     histories.filter((steps) =>
       steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, model))),
     ),

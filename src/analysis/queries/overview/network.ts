@@ -1,4 +1,4 @@
-import { grouped, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupByFields, maxOf, sumOf } from '../../../base/collections.ts';
 import { durationText, many } from '../../../base/text/quantities.ts';
 import type { Chart, Lane } from '../../../contract/overview.ts';
 import { faultNames } from '../../../contract/path-row.ts';
@@ -49,7 +49,7 @@ export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subj
     const text = longest < LONG_ROUND_TRIP_MILLIS ? ground.text : `no loss or stall seen; round trip up to ${durationText(longest)}`;
     return seesBothDirections ? [{ name: 'network', subject: 'others', detail: '', bands: [{ ...ground, text }] }] : [];
   }
-  const hosts = grouped(layers, ({ path }) => path.host);
+  const hosts = groupByFields(layers, ({ path }) => path.host);
   return context.take(hosts, NETWORK_LANES, 'network lane').map((own) => {
     const servers = new Set(own.map(({ path }) => context.broker(path.server).name));
     const mostSevereLast = own.map(({ layer }) => layer).reverse();
@@ -83,7 +83,7 @@ function occurrencesOf({ paths, stalls, first, millis }: PathFault) {
 
 /** TCP payload bytes by client host. This chart needs no TLS keys. */
 export function bytesChart(context: OverviewContext): Chart[] {
-  const candidates = grouped(chosenPaths(context.scope), ({ host }) => host).map((paths) => {
+  const candidates = groupByFields(chosenPaths(context.scope), ({ host }) => host).map((paths) => {
     const counters = paths.flatMap(({ toServer, toClient }) => [...toServer.counters, ...toClient.counters]);
     const weight = sumOf(paths, (path) => bothWays(path, 'bytes'));
     return { ...context.label('host', paths[0].host), weight, values: () => context.axis.sums(counters, 'bytes') };

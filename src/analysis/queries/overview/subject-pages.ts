@@ -1,4 +1,4 @@
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { filterWords, withOptions } from '../../../base/text/filter-words.ts';
 import type { DescribePage } from '../../../contract/description.ts';
 import type { Message } from '../../../contract/message.ts';
@@ -55,7 +55,7 @@ export function subjectPages(facts: PageFacts, labels: Labels, overview: Overvie
     .sort((one, other) => one.place - other.place)
     .slice(0, MAX_PAGE_SUBJECTS);
 
-  const byOptions = indexed(ranked, ({ candidate }) => candidate.options.join(' '));
+  const byOptions = groupBy(ranked, ({ candidate }) => candidate.options.join(' '));
   const relatedTo = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
   const window = filterWords(facts.scope.filter?.options ?? {});
   let room = MAX_PAGE_SUBJECT_TEXT;
@@ -106,7 +106,7 @@ function serviceNames(model: Model, labels: Labels, clients: readonly Client[]):
 function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
   const { model, flows, usages } = facts;
   const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(model));
-  const byHost = indexed(clients, ({ host }) => host);
+  const byHost = groupBy(clients, ({ host }) => host);
   const hasPage = (host: string) => byHost.get(host)?.some(({ id }) => !id) || featured.has(labels.label('host', host).subject);
   const hosts = unique([...clients, ...facts.connections], ({ host }) => host).filter(hasPage);
   const weights = new Map<unknown, number>();
@@ -143,7 +143,7 @@ function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySe
       weight: weightOf([group]),
     })),
     Array.from(
-      indexed(
+      groupBy(
         clients.filter(({ id }) => id),
         ({ id }) => id,
       ).values(),

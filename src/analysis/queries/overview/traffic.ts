@@ -1,4 +1,4 @@
-import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
 import { typed } from '../../../contract/message.ts';
 import type { Chart, TopicTraffic, Values } from '../../../contract/overview.ts';
 import { isGenericId } from '../../../contract/service-name.ts';
@@ -21,7 +21,7 @@ const lagsIn = (items: readonly Item[]) =>
   items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(item) !== null);
 const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' in item ? item.records : 0));
 const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
-const byTopic = <Each extends Item>(items: readonly Each[]) => [...indexed(items, ({ topic }) => topic).values()];
+const byTopic = <Each extends Item>(items: readonly Each[]) => [...groupBy(items, ({ topic }) => topic).values()];
 
 /** Avoids a spread: there is one candidate for each topic, and V8 is slow to create and to sort objects that begin with a spread. */
 function candidate<Own extends readonly Item[]>({ name, subject }: Label, own: Own) {
@@ -43,7 +43,7 @@ export function throughputChart(context: OverviewContext): Chart[] {
 }
 
 export function lagChart(context: OverviewContext): Chart[] {
-  const groups = [...indexed(lagsIn(context.traffic.lags), ({ group }) => group).values()].map((lags) => ({
+  const groups = [...groupBy(lagsIn(context.traffic.lags), ({ group }) => group).values()].map((lags) => ({
     ...context.groupLabel(lags[0].group),
     weight: maxOf(lagOverTime(lags), ({ value }) => value),
     values: () => lagValues(context, lags),
@@ -58,7 +58,7 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
   const topics = context.take(context.ranked(candidates), MAX_PAGE_ROWS, 'topic');
   const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
   const ranked = (items: readonly Item[]) => {
-    const inGroups = indexed(
+    const inGroups = groupBy(
       items.filter(({ group }) => group !== null),
       ({ group }) => group as Group,
     );

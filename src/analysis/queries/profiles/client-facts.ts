@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Stage } from '../../../contract/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../../protocol/schema/error-table.ts';
@@ -52,10 +52,10 @@ export interface ClientFacts {
   readonly stages: readonly Stage[];
 }
 
-const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ lastRequest }) => lastRequest.client));
-const departuresByClient = derived((model) => indexed(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
-const failuresByClient = derived((model) => indexed(failuresOf(model), ({ request }) => request.client));
-const deliveriesByClient = derived((model) => indexed(shareDeliveriesIn(model), ({ client }) => client));
+const membersByClient = derived(({ groups }) => groupBy(groups.members(), ({ lastRequest }) => lastRequest.client));
+const departuresByClient = derived((model) => groupBy(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
+const failuresByClient = derived((model) => groupBy(failuresOf(model), ({ request }) => request.client));
+const deliveriesByClient = derived((model) => groupBy(shareDeliveriesIn(model), ({ client }) => client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
   (model) =>
@@ -89,8 +89,8 @@ export function factsOf(model: Model, profile: Profile): ClientFacts {
 }
 
 function readsOf(model: Model, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
-  const positions = indexed(positionsByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
-  const shares = indexed(deliveriesByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
+  const positions = groupBy(positionsByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
+  const shares = groupBy(deliveriesByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
   return uses.map(({ flow, topic }) => {
     const own = [...new Set([flow.topic.name, flow.topic.id ?? flow.topic.name])].flatMap((key) => profile.commits?.get(key) ?? []);
     const group = flow.group?.id ?? own[0]?.group ?? null;
@@ -132,7 +132,7 @@ function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): n
   const given = positions.filter(({ deliveredFrom }) => deliveredFrom >= 0);
   let different = 0;
   let overlap = sumOf(given, ({ offsetsAgain }) => offsetsAgain);
-  for (const ranges of indexed(given, ({ partition }) => partition).values()) {
+  for (const ranges of groupBy(given, ({ partition }) => partition).values()) {
     let end = 0;
     for (const { deliveredFrom, furthest } of ranges.sort((one, other) => one.deliveredFrom - other.deliveredFrom)) {
       overlap += Math.max(0, Math.min(end, furthest) - deliveredFrom);

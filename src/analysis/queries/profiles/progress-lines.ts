@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import {
   FETCH,
@@ -53,7 +53,7 @@ export function progressLines(model: Model, facts: ClientFacts): Line[] {
 
 function errorLine(model: Model, { failures }: ClientFacts): Line | null {
   if (failures.length === 0) return null;
-  const byError = grouped(failures, ({ code, request }) => [code, request.apiKey]).map((same) => ({
+  const byError = groupByFields(failures, ({ code, request }) => [code, request.apiKey]).map((same) => ({
     ...same[0],
     count: countResponses(same),
     isUnusual: same.some((failure) => reportedFailures(model).has(failure)),

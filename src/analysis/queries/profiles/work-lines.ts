@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
@@ -27,7 +27,7 @@ const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
 export function workLines(model: Model, facts: ClientFacts): Line[] {
   const { profile, writes, reads, replicates, members } = facts;
-  const byGroup = indexed(reads, ({ group }) => group);
+  const byGroup = groupBy(reads, ({ group }) => group);
   const withoutReads = [...new Set(members.map(({ groupId }) => groupId))].filter((id) => !byGroup.has(id));
   const lines = [
     ...(writes.length > 0 ? writeLines(facts) : []),

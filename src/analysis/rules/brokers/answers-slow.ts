@@ -1,5 +1,5 @@
 import type { NonEmpty } from '../../../base/collections.ts';
-import { indexed, isNonEmpty, maxOf } from '../../../base/collections.ts';
+import { groupBy, isNonEmpty, maxOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -151,7 +151,7 @@ function queuedSentence(group: NonEmpty<Wait>): Message | null {
  * others, such as the one that followers use.
  */
 function outageAround(model: Model, group: NonEmpty<Wait>): Outage[] {
-  const byOutage = indexed(group, ({ request, broker }) => {
+  const byOutage = groupBy(group, ({ request, broker }) => {
     const at = (time: Instant) => outageAt(model, request.server, time, (each) => brokerOf(model, each) === broker, RECOVERY_MILLIS);
     return at(request.sentAt) ?? at(request.answeredAt);
   });

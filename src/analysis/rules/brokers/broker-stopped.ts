@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
@@ -121,7 +121,7 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   };
 }
 
-const lossesByServer = derived((model) => indexed(lossesOf(model), ({ request }) => request.server));
+const lossesByServer = derived((model) => groupBy(lossesOf(model), ({ request }) => request.server));
 
 /** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
 function recordsLostIn(model: Model, outage: Outage): number {

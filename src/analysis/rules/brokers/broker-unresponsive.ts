@@ -1,4 +1,4 @@
-import { grouped, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { inOrder, spanOf } from '../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
@@ -30,7 +30,7 @@ export const brokerUnresponsive: Rule = {
   },
   *find(model) {
     // Listeners of one host that fall silent together are assumed to belong to one process.
-    for (const ofHost of grouped(inOrder(serverSilences(model).flat()), ({ server }) => server.host))
+    for (const ofHost of groupByFields(inOrder(serverSilences(model).flat()), ({ server }) => server.host))
       for (const run of runsOf(ofHost, -EARLY_MILLIS)) yield inferredFromTcp(model, run);
     for (const outage of outages(model)) if (outage.kind === 'unresponsive') yield unresponsiveBroker(model, outage);
   },

@@ -1,4 +1,4 @@
-import { indexed, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -28,7 +28,7 @@ export const followerSlow: Rule = {
   },
   causedBy: [...networkCauses],
   *find(model) {
-    for (const periods of indexed(slowFollowers(model), ({ broker }) => broker).values()) {
+    for (const periods of groupBy(slowFollowers(model), ({ broker }) => broker).values()) {
       const flows = waitingFlows(model, periods);
       if (isNonEmpty(flows)) yield slowFollower(periods, flows);
     }
@@ -86,7 +86,7 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
 }
 
 const followedFlows = derived((model) =>
-  indexed(
+  groupBy(
     flowsOf(model).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
     ({ request }) => request.client.nodeId,
   ),
@@ -95,7 +95,7 @@ const followedFlows = derived((model) =>
 /** The flows with acks=all to the follower's topics, at its leaders, of which a request took as long as the follower did. */
 function waitingFlows(model: Model, periods: NonEmpty<SlowFollower>): Flow[] {
   const topics = unique(followedFlows(model).get(periods[0].link.nodeId) ?? [], ({ topic }) => topic);
-  const oneForEachLeader = Array.from(indexed(periods, ({ leader }) => leader).values(), ([first]) => first);
+  const oneForEachLeader = Array.from(groupBy(periods, ({ leader }) => leader).values(), ([first]) => first);
   const leastMillis = periods.reduce((least, { delayMillis }) => Math.min(least, delayMillis), Number.POSITIVE_INFINITY);
   return topics
     .flatMap(({ flows }) => flows)

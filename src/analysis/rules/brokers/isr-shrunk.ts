@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
@@ -29,13 +29,13 @@ export const isrShrunk: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'log-dir-offline'],
   *find(model) {
-    const reassignments = indexed(adminOperations(model), (each) => (each.kind === 'reassigned' ? each.topic : null));
+    const reassignments = groupBy(adminOperations(model), (each) => (each.kind === 'reassigned' ? each.topic : null));
     const outageOf = ({ nodeId, state }: OutOfSyncPeriod) => outageBehind(model, nodeId, state);
     const isPlanned = (period: OutOfSyncPeriod) =>
       !outageOf(period) && reassignments.get(period.partition.topic)?.some(({ request }) => isPartOfReassignment(period, request.sentAt));
     const unplanned = outOfSyncPeriods(model).filter((period) => period.hadLeader && !isPlanned(period));
     const causeOf = (period: OutOfSyncPeriod) => outageOf(period) ?? period.broker;
-    for (const [cause, group] of indexed(unplanned, causeOf)) {
+    for (const [cause, group] of groupBy(unplanned, causeOf)) {
       const states = group.map(({ state }) => state);
       yield {
         ...describe(group[0].broker, group),

@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -37,10 +37,10 @@ export const leaderChanged: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed', 'log-dir-offline'],
   *find(model) {
     const causes = causesOfMoves(model);
-    for (const [cause, all] of indexed(causes.keys(), (move) => causes.get(move))) {
+    for (const [cause, all] of groupBy(causes.keys(), (move) => causes.get(move))) {
       const failedNodeId = cause !== undefined && 'nodeId' in cause ? cause.nodeId : undefined;
       const variantOf = ({ to }: LeaderMove): Variant => (to.leader < 0 ? 'offline' : to.leader === failedNodeId ? 'returned' : 'moved');
-      for (const group of grouped(all, (move) => [variantOf(move), move.oldLeader.clusterId])) {
+      for (const group of groupByFields(all, (move) => [variantOf(move), move.oldLeader.clusterId])) {
         const variant = variantOf(group[0]);
         const shownBy = group.flatMap(({ to }) => to.sign?.firstRequest.apiKey ?? []);
         const finding: Finding = {
@@ -59,7 +59,7 @@ export const leaderChanged: Rule = {
         );
       }
     }
-    for (const group of grouped(offlineFromTheStart(model), ({ partition }) => [partition.topic.clusterId])) {
+    for (const group of groupByFields(offlineFromTheStart(model), ({ partition }) => [partition.topic.clusterId])) {
       const replicas = [...new Set(group.flatMap((each) => each.replicas))];
       const partitions = unique(group, ({ partition }) => partition);
       const where = message`${partitions.length === 1 ? 'its' : 'their'} ${say.plural(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} on ${say.brokers(replicas)}`;
@@ -84,7 +84,7 @@ export const leaderChanged: Rule = {
 };
 
 const missingCoordinators = derived((model) =>
-  indexed(
+  groupBy(
     failuresOf(model).flatMap((failure) => missingCoordinator(model, failure) ?? []),
     ({ state }) => state,
   ),
@@ -93,7 +93,7 @@ const missingCoordinators = derived((model) =>
 /** Adds the groups and transactional ids that had no coordinator in these states. Their errors become symptoms. */
 function withCoordinators(model: Model, finding: Finding, states: readonly PartitionState[]): Finding {
   const missing = states.flatMap((state) => missingCoordinators(model).get(state) ?? []);
-  const distinct = grouped(missing, coordinatedName).map(([each]) => each);
+  const distinct = groupByFields(missing, coordinatedName).map(([each]) => each);
   const [first, ...others] = distinct;
   if (first === undefined) return finding;
   return {
@@ -132,7 +132,7 @@ function describe(model: Model, moves: NonEmpty<LeaderMove>, variant: Variant): 
 function moveSentences(moves: NonEmpty<LeaderMove>): Sentences {
   const newLeaders = new Set(moves.map(({ newLeader }) => newLeader));
   const isExchange = moves.some(({ oldLeader }) => newLeaders.has(oldLeader));
-  const parts = [...indexed(moves, ({ oldLeader }) => isExchange && oldLeader).values()];
+  const parts = [...groupBy(moves, ({ oldLeader }) => isExchange && oldLeader).values()];
   const rest = parts.length > MAX_OLD_LEADERS + 1 ? parts.splice(MAX_OLD_LEADERS).flat() : [];
   const partitionsOf = (part: readonly LeaderMove[]) => say.partitions(part.map(({ partition }) => partition));
   const from = (part: readonly LeaderMove[]) => say.brokers(part.map(({ oldLeader }) => oldLeader));

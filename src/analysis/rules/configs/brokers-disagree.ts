@@ -1,4 +1,4 @@
-import { grouped, indexed } from '../../../base/collections.ts';
+import { groupBy, groupByFields } from '../../../base/collections.ts';
 import { type ConfigResource, LOOK_BACK } from '../../../configs/facts.ts';
 import { type Run, runsOf, varyingKeys } from '../../../configs/series.ts';
 import { isOfFile } from '../../../configs/values.ts';
@@ -34,7 +34,11 @@ export const brokersDisagree: Rule = {
   },
   *find(model) {
     const all = [...model.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreements(model, resource)]);
-    for (const alike of grouped(all, ({ key, sides }) => [sides[0].broker.clusterId, key, sides.map(({ entry }) => entry.value).sort()])) {
+    for (const alike of groupByFields(all, ({ key, sides }) => [
+      sides[0].broker.clusterId,
+      key,
+      sides.map(({ entry }) => entry.value).sort(),
+    ])) {
       const [{ resource, topic, key, sides }] = alike;
       const [one, other] = sides;
       const topics = alike.map(({ topic }) => topic);
@@ -82,7 +86,7 @@ function* disagreements(model: Model, resource: ConfigResource) {
   );
   const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));
   const isOfKafka = ({ server }: BrokerRun) => kafkaServers(model).has(server);
-  for (const [key, ofKey] of indexed(lasting, ({ entry }) => entry.key)) {
+  for (const [key, ofKey] of groupBy(lasting, ({ entry }) => entry.key)) {
     const runs = ofKey.slice(0, 4 * LOOK_BACK);
     const opponentOf = (one: BrokerRun) =>
       runs.find(

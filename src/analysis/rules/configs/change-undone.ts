@@ -1,4 +1,4 @@
-import { grouped, maxOf, unique } from '../../../base/collections.ts';
+import { groupByFields, maxOf, unique } from '../../../base/collections.ts';
 import { agree } from '../../../configs/values.ts';
 import { valuesMessage } from '../../../configs/wording.ts';
 import { message } from '../../../contract/message.ts';
@@ -21,7 +21,10 @@ export const changeUndone: Rule = {
     action: 'Agree on one value. If one of the clients is a reconciler, change the value in its desired state.',
   },
   *find(model) {
-    for (const conflicts of grouped(conflictingWrites(model), ([one, other]) => [senderKeyOf(model, one), other?.by?.client.serial])) {
+    for (const conflicts of groupByFields(conflictingWrites(model), ([one, other]) => [
+      senderKeyOf(model, one),
+      other?.by?.client.serial,
+    ])) {
       const [original, undo = original] = conflicts[0];
       const changes = conflicts.flat();
       const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { whyIgnored } from '../../../configs/caveats.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
@@ -51,7 +51,7 @@ export const changeWithoutEffect: Rule = {
   *find(model) {
     const all = model.configs.changes();
     const alike = (changes: readonly ConfigChange[], identity: (change: ConfigChange, misplaced: string | null) => unknown) =>
-      grouped(changes, (change) => [senderKeyOf(model, change), identity(change, misplacedText(change.resource.type, change.key))]);
+      groupByFields(changes, (change) => [senderKeyOf(model, change), identity(change, misplacedText(change.resource.type, change.key))]);
     // topic-differs reports the values that a new topic did not get.
     const notApplied = all.filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
     for (const changes of alike(notApplied, ({ key, from, to }, misplaced) => [key, misplaced ?? from.value, to.isSet])) {
@@ -84,7 +84,7 @@ function* ignoredValues(model: Model, reported: readonly ConfigChange[]): Genera
         : { resource, key: entry.key, source: entry.source, reason, server, at, by: null };
     });
   });
-  for (const alike of grouped(ignored, ({ server, source, reason }) => [clusterIdOf(model, server), source, reason])) {
+  for (const alike of groupByFields(ignored, ({ server, source, reason }) => [clusterIdOf(model, server), source, reason])) {
     const [{ source, reason }] = alike;
     const where = source === STATIC_BROKER_CONFIG ? 'in the properties file of' : 'for';
     yield {

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
@@ -48,7 +48,7 @@ function staticFindings(model: Model): Finding[] {
   const harmless = staticChanges(model).filter(
     ({ changes }) => riskOf(changes[0], model) === null && !changes.some((change) => cutsRetention(change, model)),
   );
-  return grouped(harmless, ({ changes }) => clusterIdOf(model, changes[0].server)).map((values) => {
+  return groupByFields(harmless, ({ changes }) => clusterIdOf(model, changes[0].server)).map((values) => {
     const keys = keysInShort(values.map(({ changes }) => changes[0]));
     return staticFinding(model, values, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });
   });

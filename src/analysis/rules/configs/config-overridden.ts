@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
@@ -46,7 +46,7 @@ export const configOverridden: Rule = {
       clusterIdOf(model, server),
       to.isSet,
     ];
-    for (const all of grouped(standing, defaultOf)) {
+    for (const all of groupByFields(standing, defaultOf)) {
       const [change] = all;
       const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
       for (const overrides of overridesOf(change, model)) yield describe(model, changes, overrides);

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted } from '../../../configs/writes.ts';
 import { message, plain } from '../../../contract/message.ts';
@@ -24,7 +24,7 @@ export const configsReplaced: Rule = {
     const isBlind = (write: ConfigWrite) => !resetting.has(write) && !hasKnownOverrides(write, model);
     const blind = model.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && isBlind(write));
     const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
-    for (const writes of grouped(blind, (by) => [senderKeyOf(model, { ...by, by }), by.principal, keysOf(by)])) {
+    for (const writes of groupByFields(blind, (by) => [senderKeyOf(model, { ...by, by }), by.principal, keysOf(by)])) {
       const [first] = writes;
       yield {
         ...writeFinding(model, writes, keysOf(first)),

@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { groupByFields, unique } from '../../../base/collections.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { message, plain } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -24,7 +24,7 @@ export const replicasShort: Rule = {
     action: 'Add replicas. Lower min.insync.replicas instead only if fewer copies of acknowledged records are acceptable.',
   },
   *find(model) {
-    for (const alike of grouped(shortTopics(model), ({ topic, replicas, required }) => [topic.clusterId, replicas, required.value])) {
+    for (const alike of groupByFields(shortTopics(model), ({ topic, replicas, required }) => [topic.clusterId, replicas, required.value])) {
       const [{ resource, topic, server, replicas, required }] = alike;
       const topics = alike.map(({ topic }) => topic);
       const isOneSource = alike.every((each) => each.required.source === required.source);

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
@@ -26,7 +26,7 @@ export const safetyLowered: Rule = {
   causedBy: ['change-broke-requests'],
   *find(model) {
     const notReset = alterations(model).filter(({ op }) => op !== 'RESET');
-    for (const [risk, risky] of indexed(notReset, (change) => riskOf(change, model))) {
+    for (const [risk, risky] of groupBy(notReset, (change) => riskOf(change, model))) {
       if (risk === null) continue;
       for (const batch of batches(model, risky)) {
         const { changes } = batch;

@@ -1,4 +1,4 @@
-import { grouped, indexed, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, unique } from '../../../base/collections.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../../configs/writes.ts';
@@ -90,7 +90,7 @@ export const topicDiffers: Rule = {
 function mismatches(model: Model) {
   const found = [...model.configs.resources(TOPIC)].flatMap(({ writes }) => {
     const creations = writes.filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
-    const requests = grouped(creations, ({ client, errorCode, edits, layout, server }) => [
+    const requests = groupByFields(creations, ({ client, errorCode, edits, layout, server }) => [
       client.serial,
       errorCode,
       edits,
@@ -103,7 +103,7 @@ function mismatches(model: Model) {
       return differences.length === 0 ? [] : { repeats, differences };
     });
   });
-  return grouped(found, ({ repeats: [{ server, client, errorCode }], differences }) => [
+  return groupByFields(found, ({ repeats: [{ server, client, errorCode }], differences }) => [
     [clusterIdOf(model, server), client.serial, errorCode],
     differences.map(({ sentence, losesRecords }) => [messageText(sentence), losesRecords]),
   ]);
@@ -152,7 +152,7 @@ function firstContradiction(write: ConfigWrite, key: string, model: Model): Reso
 }
 
 const contradictedChanges = derived(({ configs }) =>
-  indexed(
+  groupBy(
     configs.changes().filter(({ contradictedAt }) => contradictedAt !== null),
     ({ by }) => by,
   ),

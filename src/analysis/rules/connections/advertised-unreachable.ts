@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
@@ -43,19 +43,20 @@ export const advertisedUnreachable: Rule = {
     // A local caching resolver responds to a loopback address.
     const lookupOf = ({ request, advertised: [first] }: Bootstrap) =>
       [request.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(first?.host ?? '')}`)).find(Boolean);
-    const byLookup = indexed(unfinished.values(), lookupOf);
-    for (const group of grouped(lookups.failures.values(), ({ request }) => request.server)) {
+    const byLookup = groupBy(unfinished.values(), lookupOf);
+    for (const group of groupByFields(lookups.failures.values(), ({ request }) => request.server)) {
       const waiting = group.flatMap((lookup) => byLookup.get(lookup) ?? []);
       yield unresolved(model, group, waiting);
     }
     const stranded = byLookup.get(undefined)?.filter((each) => neverLeftBootstrap(model, each)) ?? [];
-    for (const group of grouped(stranded, ({ request, advertised }) => [request.server, advertised])) yield neverConnected(model, group);
+    for (const group of groupByFields(stranded, ({ request, advertised }) => [request.server, advertised]))
+      yield neverConnected(model, group);
   },
 };
 
 /** The servers to which each host sent Produce or Fetch. */
 const usedServers = derived((model) => {
-  const byHost = indexed(flowsOf(model), ({ request }) => request.client.host);
+  const byHost = groupBy(flowsOf(model), ({ request }) => request.client.host);
   return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ request }) => request.server)]));
 });
 
@@ -90,7 +91,7 @@ function hasOtherPort({ request: { server }, advertised, isRemote }: Bootstrap):
 
 /** The connection attempts that failed at addresses which never accepted one, by the client's host. */
 const failedAttempts = derived((model) =>
-  indexed(
+  groupBy(
     tcpConnections(model).filter(
       (each) =>
         isNotAccepted(each) && !acceptingAddresses(model).has(each.server.address) && model.servers.of(each.server).lastResponse === null,

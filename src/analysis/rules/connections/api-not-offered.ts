@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { isJavaClientSince } from '../../../contract/client-libraries.ts';
 import { message, plain } from '../../../contract/message.ts';
 import {
@@ -79,7 +79,7 @@ function missingVersions(model: Model): Finding[] {
     );
     return need ? { request, need, offer } : [];
   });
-  return grouped(gaps, ({ request, need }) => [request.server, need]).map((alike) => {
+  return groupByFields(gaps, ({ request, need }) => [request.server, need]).map((alike) => {
     const [
       {
         request: { server },

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { message, typed } from '../../../contract/message.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
@@ -29,7 +29,7 @@ export const clustersMixed: Rule = {
       if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
       const clusters = say.listed(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
       const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
-      const written = grouped(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
+      const written = groupByFields(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
       // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
       const choosesAtStart = alternates && (profiles.of(client)?.lifeCycle.starts ?? 0) > ids.length;
       yield {

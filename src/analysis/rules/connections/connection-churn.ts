@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -42,7 +42,7 @@ export const connectionChurn: Rule = {
     const short = new Set(shortConnections(model, 'done').flat());
     const opened = tcpConnections(model).filter(({ attempts, serverBytes }) => attempts > 0 && serverBytes > 0);
     const perWrite = clientsConnectingPerWrite(model, short);
-    const churning = grouped(opened, ({ host, server }) => [host, server]).flatMap((all) => {
+    const churning = groupByFields(opened, ({ host, server }) => [host, server]).flatMap((all) => {
       const brief = all.filter((each) => short.has(each) || (isLeftOpen(model, each) && hasOneProduce(model, each)));
       if (hasForeignPort(all[0].server.address)) return [];
       const churned = isFrequent(brief, MIN_CONNECTIONS) ? brief : brief.filter((each) => perWrite.has(useOf(model, each)?.client));
@@ -77,11 +77,11 @@ export const connectionChurn: Rule = {
 function clientsConnectingPerWrite(model: Model, short: ReadonlySet<Connection>): Set<Client | undefined> {
   const clientOf = (connection: Connection) => useOf(model, connection)?.client;
   const singleUse = tcpConnections(model).filter((each) => short.has(each) && hasOneProduce(model, each));
-  const stillOpen = indexed(
+  const stillOpen = groupBy(
     tcpConnections(model).filter((each) => isLeftOpen(model, each)),
     clientOf,
   );
-  const repeating = [...indexed(singleUse, clientOf)].flatMap(([client, connections]) =>
+  const repeating = [...groupBy(singleUse, clientOf)].flatMap(([client, connections]) =>
     // Some libraries close a connection after an error, and retry on a new one.
     client && connections.length > 1 && writesOf(model, client).every(({ errors, records }) => errors === null && records > 0)
       ? { client, starts: separateStarts(connections) }

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
@@ -28,9 +28,9 @@ export const healthChecks: Rule = {
         outcome === 'closed-by-client' &&
         isForKafka(model, server),
     );
-    const repeated = grouped(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
+    const repeated = groupByFields(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
     return perServer(model, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => {
-      const areProbes = grouped(group, ({ host }) => host).every(isSpreadOut);
+      const areProbes = groupByFields(group, ({ host }) => host).every(isSpreadOut);
       return {
         title: message`${briefHosts} opened ${say.counted(group.length, 'empty connection')} to ${briefServer}`,
         text: [message`${clients} opened ${connections} to ${server}, and closed them without a request`],

@@ -1,4 +1,4 @@
-import { grouped, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -19,7 +19,7 @@ export const kafka4Refuses: Rule = {
     const refused = closings(model).filter(({ why }) => why === 'old-version');
     const refusedNow = new Set(refused.map(({ request, apiVersion }) => versionKey(request, apiVersion)));
     const served = [...model.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
-    for (const group of grouped(served, ({ request }) => request.client.id)) {
+    for (const group of groupByFields(served, ({ request }) => request.client.id)) {
       const [{ request }] = group;
       const clients = unique(group, (each) => each.request.client);
       const versions = say.listed(group.map((each) => message`${say.api(each.request.apiKey)} version ${each.apiVersion}`));

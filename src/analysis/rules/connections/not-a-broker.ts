@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { int16, int32 } from '../../../base/wire/bytes.ts';
 import { message } from '../../../contract/message.ts';
 import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
@@ -64,7 +64,7 @@ function isKafkaRequest(bytes: Uint8Array): boolean {
 function controllers(model: Model): Finding[] {
   const withoutMetadata = [...model.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
   const abandoned = withoutMetadata.map(({ request }) => request).filter((request) => hasGivenUp(model, request));
-  return [...indexed(abandoned, ({ server }) => server)].map(([server, requests]) => {
+  return [...groupBy(abandoned, ({ server }) => server)].map(([server, requests]) => {
     const clients = requests.map(({ client }) => client);
     return findingFrom(requests, {
       title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { resolved, speaksPlaintextKafka } from '../../entities/connections.ts';
@@ -19,7 +19,7 @@ export const notAKafkaClient: Rule = {
       .all()
       .map((each) => resolved(model, each))
       .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
-    for (const group of grouped(foreign, ({ host, server, protocol }) => [host, server, protocol])) {
+    for (const group of groupByFields(foreign, ({ host, server, protocol }) => [host, server, protocol])) {
       const [{ client, host, server, protocol }] = group;
       yield {
         title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,

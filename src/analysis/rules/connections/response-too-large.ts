@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -32,7 +32,7 @@ export const responseTooLarge: Rule = {
         const millis = elapsed(at, connection?.ended ?? null);
         return connection?.outcome === 'closed-by-client' && millis >= 0 && millis < CLOSE_MILLIS;
       });
-    for (const group of grouped(closed, ({ request, bytes }) => [request.client.serial, request.apiKey, bytes])) {
+    for (const group of groupByFields(closed, ({ request, bytes }) => [request.client.serial, request.apiKey, bytes])) {
       const [{ request, bytes, maxBytes }] = group;
       const { client } = request;
       const requests = group.map((each) => each.request);

@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { atServers, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -15,7 +15,7 @@ export const responsesOutOfOrder: Rule = {
   *find(model) {
     const { unanswered, overtaken } = model.connections;
     const skipped = unanswered.all().filter(({ request, isEndedByClose }) => request.responseState === 'unanswered' && !isEndedByClose);
-    for (const group of grouped([...overtaken.values(), ...skipped], (each) => [each.request.server, 'correlationId' in each])) {
+    for (const group of groupByFields([...overtaken.values(), ...skipped], (each) => [each.request.server, 'correlationId' in each])) {
       const [first] = group;
       const { server } = first.request;
       const requests = group.map(({ request }) => request);

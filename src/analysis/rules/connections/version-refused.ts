@@ -1,4 +1,4 @@
-import { grouped, unique } from '../../../base/collections.ts';
+import { groupByFields, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { DESCRIBE_CONFIGS, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { blockedDuring } from '../../findings/harm.ts';
@@ -29,7 +29,7 @@ export const versionRefused: Rule = {
   },
   *find(model) {
     const refused = closings(model).filter(({ why }) => REASONS.includes(why));
-    for (const group of grouped(refused, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why])) {
+    for (const group of groupByFields(refused, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why])) {
       const [{ request, apiVersion, why }] = group;
       const { client, server, apiKey } = request;
       const requests = group.map((each) => each.request);

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
@@ -37,9 +37,9 @@ export const beganAtEnd: Rule = {
   *find(model) {
     const all = groupStartsOf(model).filter((start) => skipsRecords(model, start));
     const keyOf = (start: GroupStart) => [start.group ?? start.request.client.serial, start.topic];
-    for (const starts of grouped(all, keyOf)) yield describe(starts);
+    for (const starts of groupByFields(all, keyOf)) yield describe(starts);
     const shareStarts = sharePartitionsOf(model).flatMap((share) => shareStartAtEnd(model, share) ?? []);
-    for (const starts of grouped(shareStarts, ({ group, topic }) => [group, topic])) yield describeShareGroup(starts);
+    for (const starts of groupByFields(shareStarts, ({ group, topic }) => [group, topic])) yield describeShareGroup(starts);
   },
 };
 

@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
@@ -29,7 +29,7 @@ export const commitTooLow: Rule = {
   *find(model) {
     for (const lags of offsetsByGroup(model).values()) {
       const moved = lags.filter((lag) => lag.commits > 1 && lag.log?.highWatermark.seen);
-      for (const ofTopic of indexed(moved, ({ topic }) => topic).values()) {
+      for (const ofTopic of groupBy(moved, ({ topic }) => topic).values()) {
         const finding = lowCommitsAmong(model, ofTopic);
         if (finding !== null) yield finding;
       }

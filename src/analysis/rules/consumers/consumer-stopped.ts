@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -63,7 +63,7 @@ export const consumerStopped: Rule = {
       .filter((stall) => stall.usualSeconds !== null || !stall.isFetching || lengthOf(stall) >= RARE_COMMIT_SECONDS)
       .sort((one, other) => lengthOf(other) - lengthOf(one));
     const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(model, stall)];
-    for (const same of grouped(stalls, keyOf)) yield describe(model, same);
+    for (const same of groupByFields(stalls, keyOf)) yield describe(model, same);
   },
 };
 
@@ -96,7 +96,7 @@ const abandonedFetches = derived((model) => {
     const millis = elapsed(request.sentAt, connection.ended);
     return millis > USUAL_WAIT_MILLIS && millis < allowedMillis && Number.isFinite(allowedMillis) ? { request, millis, allowedMillis } : [];
   });
-  return indexed(abandoned, ({ request }) => request.client);
+  return groupBy(abandoned, ({ request }) => request.client);
 });
 
 /** A Fetch that the consumer gave up during a stall in which it got no records. */
@@ -152,7 +152,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
   const { group, from, to, offset, usualSeconds, committedOffset } = stall;
   const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => each.partition));
-  const byTopic = indexed(partitions, ({ topic }) => topic);
+  const byTopic = groupBy(partitions, ({ topic }) => topic);
   const topics = [...byTopic.keys()];
   const requests = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.lastRequest ?? []);
   const members = membersConcerned(model, stalls);

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -61,14 +61,15 @@ export const consumerStuck: Rule = {
   *find(model) {
     const all = [...seekingBack(model), ...restarting(model)].filter(({ first, last }) => elapsed(first, last) >= MIN_MILLIS);
     const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.request.client.serial, position.topic, isOver];
-    const restarts = indexed(all.filter(isRestarting), ({ group }) => group);
+    const restarts = groupBy(all.filter(isRestarting), ({ group }) => group);
     const suspects = new Map(Array.from(restarts, ([group, same]) => [group, restartSuspects(model, same)]));
-    for (const same of grouped(all, keyOf)) yield describe(model, same, isRestarting(same[0]) ? suspects.get(same[0].group) : undefined);
+    for (const same of groupByFields(all, keyOf))
+      yield describe(model, same, isRestarting(same[0]) ? suspects.get(same[0].group) : undefined);
     const reread = new Set(all.flatMap(({ group, position, isOver }) => (isOver ? [] : placeKey(group, position.partition))));
     const blocks = [...commitBlocksOf(model)].filter(
       ({ committedOffset: { group, partition } }) => !reread.has(placeKey(group, partition)),
     );
-    for (const same of grouped(blocks, ({ committedOffset: { group, topic } }) => [group, topic])) yield describeBlocks(same);
+    for (const same of groupByFields(blocks, ({ committedOffset: { group, topic } }) => [group, topic])) yield describeBlocks(same);
   },
 };
 
@@ -80,7 +81,7 @@ function* seekingBack(model: Model): Generator<Stuck> {
   const rereads = positionsOf(model)
     .filter(({ reread }) => reread !== null)
     .flatMap((position) => [position.longestReread, position.reread].flatMap((reread) => (reread ? { ...reread, position } : [])));
-  for (const same of grouped(rereads, ({ position, offset }) => [consumerKey(position), offset]).flatMap(byProcess)) {
+  for (const same of groupByFields(rereads, ({ position, offset }) => [consumerKey(position), offset]).flatMap(byProcess)) {
     const count = sumOf(same, (each) => each.count);
     if (count < MIN_READS) continue;
     const { position, offset } = same.at(-1) ?? same[0];
@@ -131,12 +132,12 @@ function isRebalancing(model: Model, group: Group | null, reads: number): boolea
  */
 function* restarting(model: Model): Generator<Stuck> {
   const served = positionsOf(model).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
-  const repeated = [...indexed(served, ({ topic }) => topic).values()]
-    .flatMap((same) => (same.length < MIN_STARTS ? [] : grouped(same, ({ partition, firstOffset }) => [partition, firstOffset])))
+  const repeated = [...groupBy(served, ({ topic }) => topic).values()]
+    .flatMap((same) => (same.length < MIN_STARTS ? [] : groupByFields(same, ({ partition, firstOffset }) => [partition, firstOffset])))
     .filter(({ length }) => length >= MIN_STARTS);
   const lagOf = (position: FetchPosition) =>
     committedAt(lagsOfConsumer(model, position), position.firstOffset, position.request.answeredAt);
-  for (const [lag, same] of repeated.flatMap((alike) => [...indexed(alike, lagOf)])) {
+  for (const [lag, same] of repeated.flatMap((alike) => [...groupBy(alike, lagOf)])) {
     if (lag === undefined) continue;
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
@@ -152,7 +153,7 @@ function* restarting(model: Model): Generator<Stuck> {
 
 const movedOffsets = derived((model) => {
   const moved = committedOffsetsOf(model).filter(({ committed }) => committed.first?.value !== committed.value);
-  return indexed(moved, ({ group }) => group);
+  return groupBy(moved, ({ group }) => group);
 });
 
 /** Whether a group is still at one offset, although it advanced in another partition between the starts. */

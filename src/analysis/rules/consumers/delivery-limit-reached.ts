@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { sizeOf } from '../../../protocol/decode/shares.ts';
 import { compareTimes } from '../../../request/instants.ts';
@@ -38,7 +38,7 @@ export const deliveryLimitReached: Rule = {
     const all = sharePartitionsOf(model)
       .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(model, share, acquisition) ?? []))
       .sort((one, other) => compareTimes(one.acquisition.request.sentAt, other.acquisition.request.sentAt));
-    for (const same of grouped(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
+    for (const same of groupByFields(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
       yield describe(same);
   },
 };
@@ -53,7 +53,7 @@ interface Discarded {
   readonly knownFrom: 'config' | 'archived' | 'default';
 }
 
-const deliveriesByGroup = derived((model) => indexed(shareDeliveriesIn(model), ({ group }) => group));
+const deliveriesByGroup = derived((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));
 
 function atLimit(model: Model, share: SharePartition, acquisition: Acquisition): Discarded | null {
   const { deliveryCount, isArchived, session, lastRequest } = acquisition;

@@ -1,4 +1,4 @@
-import { grouped, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupByFields, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -25,7 +25,7 @@ export const fetchBusyLoop: Rule = {
   *find(model) {
     const loops = model.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
     const keyOf = (loop: Loop) => [clusterIdOf(model, loop.request.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
-    for (const same of grouped(loops, keyOf)) {
+    for (const same of groupByFields(loops, keyOf)) {
       const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
       if (isLasting || faultySetting(same[0]) !== null) yield describe(same);
     }

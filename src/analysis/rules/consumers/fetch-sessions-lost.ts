@@ -1,4 +1,4 @@
-import { indexed, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
@@ -71,7 +71,7 @@ const countOpened = (fetchers: readonly Fetcher[]) => sumOf(fetchers, ({ session
 /** The connections of clients that leak sessions. A session is evicted only when a new one is created (`FetchSessionCacheShard.tryEvict`). */
 function leakingAmong(fetchers: readonly Fetcher[]): Fetcher[] {
   const isLeaking = (own: readonly Fetcher[]) => countOpened(own) >= MIN_LEAKED && !own.some(({ reusesSessions }) => reusesSessions);
-  return [...indexed(fetchers, clientOf).values()].filter(isLeaking).flat();
+  return [...groupBy(fetchers, clientOf).values()].filter(isLeaking).flat();
 }
 
 function evictionCause(leaking: readonly Fetcher[]): Message {

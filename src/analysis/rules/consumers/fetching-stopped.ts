@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { isAfter } from '../../../request/instants.ts';
@@ -42,7 +42,7 @@ export const fetchingStopped: Rule = {
   causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
   *find(model) {
     const stops = positionsOf(model).flatMap((position) => stopOf(model, position) ?? []);
-    for (const same of grouped(stops, ({ position }) => [position.request.client.serial, position.topic])) {
+    for (const same of groupByFields(stops, ({ position }) => [position.request.client.serial, position.topic])) {
       if (sumOf(same, ({ records }) => records) >= MIN_RECORDS && !isOwnChangelog(same[0].position) && !skipsOwnRecords(model, same))
         yield describe(same);
     }
@@ -99,7 +99,7 @@ function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
   );
 }
 
-const unansweredByEndpoint = derived(({ connections }) => indexed(connections.unanswered.values(), ({ request }) => request.endpoint));
+const unansweredByEndpoint = derived(({ connections }) => groupBy(connections.unanswered.values(), ({ request }) => request.endpoint));
 
 /** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
 function awaitsResponse(model: Model, { request: { endpoint, server, sentAt } }: FetchPosition, time: number): boolean {

@@ -1,4 +1,4 @@
-import { grouped, groupedWithin, indexed, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, groupByFieldsWithin, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -138,7 +138,7 @@ function* byCommits(model: Model): Generator<TopicLag> {
     ),
   );
   const lags = committedOffsetsOf(model).filter((lag) => measured.has(lag.topic) && lag.commits > 0 && knownSince(lag) !== null);
-  for (const same of groupedWithin(
+  for (const same of groupByFieldsWithin(
     lags,
     ({ topic }) => topic,
     ({ group }) => group.serial,
@@ -161,7 +161,7 @@ function* byCommits(model: Model): Generator<TopicLag> {
  */
 function* byFetches(model: Model): Generator<TopicLag> {
   const positions = positionsOf(model).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
-  const byClientId = groupedWithin(
+  const byClientId = groupByFieldsWithin(
     positions,
     ({ topic }) => topic.likely,
     ({ request }) => request.client.serial,
@@ -173,7 +173,7 @@ function* byFetches(model: Model): Generator<TopicLag> {
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfConsumer(model, position).some(({ commits }) => commits > 0))) continue;
     // A consumer has another position in a partition after each change of its leader.
-    const partitions = grouped(same, ({ partition }) => partition).map(lagOfConsumer);
+    const partitions = groupByFields(same, ({ partition }) => partition).map(lagOfConsumer);
     // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
     if (partitions.some(({ lag }) => riseOf(lag) !== null))
       yield { requests: [same[0].request], group: null, topic: same[0].topic, partitions };
@@ -205,8 +205,8 @@ function lagAtFetches({ request, behind }: FetchPosition): Point[] {
 function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[] {
   const overlap = (same: readonly FetchPosition[]) =>
     same.some(({ behind }, at) => elapsed(same[at + 1]?.request.sentAt ?? null, behind?.seen ?? null) > 0);
-  return grouped(positions, ({ partition }) => partition).some(overlap)
-    ? grouped(positions, ({ request }) => request.endpoint)
+  return groupByFields(positions, ({ partition }) => partition).some(overlap)
+    ? groupByFields(positions, ({ request }) => request.endpoint)
     : [positions];
 }
 
@@ -217,7 +217,7 @@ function dominantPartition({ partitions, from, peak }: Growth): Partition | unde
 
 /** The late responses to consumers that no outage explains. */
 const slowPolls = derived((model) =>
-  indexed(
+  groupBy(
     [...waitsByCause(model)]
       .flatMap(([cause, all]) => (cause instanceof Server ? all : []))
       .filter(({ outcome, request }) => outcome === 'late' && POLL_APIS.has(request.apiKey)),

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { compareTimes, spanOf } from '../../../request/instants.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
@@ -34,8 +34,8 @@ export const lockExpired: Rule = {
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
       .sort((one, other) => compareTimes(one.first.request.sentAt, other.first.request.sentAt));
     const lateErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
-    const errorsByTopic = indexed(lateErrors, ({ topic }) => topic);
-    for (const expiries of grouped(all, ({ share }) => [share.group.serial, share.topic.serial]))
+    const errorsByTopic = groupBy(lateErrors, ({ topic }) => topic);
+    for (const expiries of groupByFields(all, ({ share }) => [share.group.serial, share.topic.serial]))
       yield describe(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };

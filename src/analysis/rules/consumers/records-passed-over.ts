@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../../protocol/schema/error-codes.ts';
@@ -43,9 +43,9 @@ export const recordsPassedOver: Rule = {
   causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
   *find(model) {
     const all = positionsOf(model).flatMap((position) => jumpOf(model, position) ?? []);
-    const distinct = grouped(all, (jump) => [consumerKey(jump), jump.from]).map(([jump]) => jump);
+    const distinct = groupByFields(all, (jump) => [consumerKey(jump), jump.from]).map(([jump]) => jump);
     const keyOf = ({ request: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
-    for (const jumps of grouped(distinct, keyOf)) yield describe(jumps);
+    for (const jumps of groupByFields(distinct, keyOf)) yield describe(jumps);
   },
 };
 

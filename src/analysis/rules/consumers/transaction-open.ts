@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
@@ -52,15 +52,15 @@ export const transactionOpen: Rule = {
   *find(model) {
     const all = [...blockedIn(model)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
     const keyOf = ({ position, owner, wait }: Blocked) => [position.topic, owner?.transactionalId, wait.isOver];
-    for (const same of grouped(all, keyOf)) yield describe(model, same);
+    for (const same of groupByFields(all, keyOf)) yield describe(model, same);
   },
 };
 
 const writersByNumberAndServer = derived((model) =>
-  indexed(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
+  groupBy(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
 );
-const writersByPartition = derived((model) => indexed(writersOf(model), ({ partition }) => partition));
-const writersById = derived((model) => indexed(writersOf(model), ({ transactionalId }) => transactionalId));
+const writersByPartition = derived((model) => groupBy(writersOf(model), ({ partition }) => partition));
+const writersById = derived((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
 
 function* blockedIn(model: Model): Generator<Blocked> {
   for (const position of positionsOf(model)) {
@@ -106,7 +106,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
   const [{ position, wait, owner }] = same;
   const { topic } = position;
   const positions = same.map((each) => each.position);
-  const byPartition = indexed(same, (each) => each.position.partition);
+  const byPartition = groupBy(same, (each) => each.position.partition);
   const records = sumOf([...byPartition.values()], ([longest]) => longest.wait.highWatermark - longest.wait.offset);
   const { clients: consumers, groups } = aboutConsumers(positions);
   const clients = owner ? [owner.request.client, ...consumers] : consumers;

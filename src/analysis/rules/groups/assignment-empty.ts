@@ -1,4 +1,4 @@
-import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { message, plain } from '../../../contract/message.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
@@ -55,7 +55,7 @@ const blockingStatuses = new Map<string, Explanation>([
   ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],
 ]);
 
-const failuresByClient = derived((model) => indexed(failuresOf(model), ({ request }) => request.client));
+const failuresByClient = derived((model) => groupBy(failuresOf(model), ({ request }) => request.client));
 
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',

@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
@@ -91,7 +91,7 @@ function unassignedTopics(model: Model, { leader, participants }: Rebalance): To
   const assigned = participants.flatMap((each) => assignedPartitions(model, each).map(({ topic }) => topic));
   const known = new Set([...topicsOf(leader), ...assigned]);
   // Members mostly share one list of topics.
-  const subscribed = new Set([...indexed(participants, ({ topics }) => topics).values()].flatMap(([first]) => topicsOf(first)));
+  const subscribed = new Set([...groupBy(participants, ({ topics }) => topics).values()].flatMap(([first]) => topicsOf(first)));
   return [...subscribed].filter((topic) => !known.has(topic) && topic.partitionCount);
 }
 

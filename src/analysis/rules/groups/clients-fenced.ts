@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -27,7 +27,7 @@ export const clientsFenced: Rule = {
   },
   *find(model) {
     const all = fencingsOf(model).filter(({ request, rival }) => mayBeOneCluster(model, request.server, rival.server));
-    for (const fencings of grouped(all, ({ group, id, request }) => [group, id, clusterIdOf(model, request.server)])) {
+    for (const fencings of groupByFields(all, ({ group, id, request }) => [group, id, clusterIdOf(model, request.server)])) {
       const [{ group, id, request, takenAt, errorCode }] = fencings;
       const sharedId = group
         ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}`
@@ -54,7 +54,7 @@ export const clientsFenced: Rule = {
       };
     }
     const repeats = [...model.exclusiveIds.repeatedCommits.values()];
-    for (const same of grouped(repeats, ({ request }) => [request.client.host, clusterIdOf(model, request.server)]))
+    for (const same of groupByFields(repeats, ({ request }) => [request.client.host, clusterIdOf(model, request.server)]))
       yield describeRepeats(same);
   },
 };

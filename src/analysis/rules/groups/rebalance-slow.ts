@@ -1,4 +1,4 @@
-import { grouped, indexed, isNonEmpty, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, isNonEmpty, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
@@ -77,7 +77,7 @@ export const rebalanceSlow: Rule = {
       'max.poll.records. `summary --rows rebalance` lists the members of each rebalance.',
   },
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkCauses],
-  find: (model) => Array.from(indexed(detect(model), ({ rebalance }) => rebalance.group).values(), (waits) => describe(model, waits)),
+  find: (model) => Array.from(groupBy(detect(model), ({ rebalance }) => rebalance.group).values(), (waits) => describe(model, waits)),
 };
 
 /** The longest wait of each slow rebalance. */
@@ -216,7 +216,7 @@ function wordsFor(model: Model, wait: Wait, waited: Message): Pick<Finding, 'tit
     case 'member-disconnected':
     case 'member-silent': {
       const did = reason === 'member-disconnected' ? 'closed its connection' : 'stopped sending heartbeats';
-      const kept = say.listed(grouped(partitions, ({ topic }) => topic).map(say.partitions));
+      const kept = say.listed(groupByFields(partitions, ({ topic }) => topic).map(say.partitions));
       const text = [
         message`${who} ${did} without leaving ${say.group(rebalance.group)}`,
         message`the group rebalanced without it ${say.duration(millis)} later, after its session timeout`,

@@ -1,4 +1,4 @@
-import { indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
@@ -34,7 +34,7 @@ function describe(model: Model, fault: PathFault, { names, clientCount }: Partie
   const isHeavy = lost / sent >= HARMFUL_LOSS;
   const percent = Math.floor((1000 * lost) / sent) / 10;
   const produce = slowestProduce(model, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
-  const others = indexed(servedMeanwhile(model, fault, fault.millis), ({ host }) => host);
+  const others = groupBy(servedMeanwhile(model, fault, fault.millis), ({ host }) => host);
   const withoutLoss = [...others.values()].filter((ofHost) => ofHost.every((path) => bothWays(path, 'lost') === 0)).flat();
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,

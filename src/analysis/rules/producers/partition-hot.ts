@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Broker } from '../../entities/brokers.ts';
@@ -35,7 +35,7 @@ export const partitionHot: Rule = {
     const servers = unique(all, ({ server }) => server);
     const captured = new Set(atServers(model, servers).brokers);
     const candidates = all.filter(({ topic }) => busy.has(topic));
-    for (const logs of indexed(candidates, ({ topic }) => topic).values()) {
+    for (const logs of groupBy(candidates, ({ topic }) => topic).values()) {
       const finding = hotPartitionAmong(logs, captured);
       if (finding !== null) yield finding;
     }

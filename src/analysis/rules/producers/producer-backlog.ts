@@ -1,4 +1,4 @@
-import { grouped, maxOf, unique } from '../../../base/collections.ts';
+import { groupByFields, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
@@ -40,7 +40,7 @@ export const producerBacklog: Rule = {
     const backlogs = [...model.producers.senders.values()]
       .flatMap((sender) => backlogOf(sender) ?? [])
       .sort((one, other) => other.growth - one.growth);
-    for (const same of grouped(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id])) {
+    for (const same of groupByFields(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id])) {
       const [{ request, growth, from, onset, peak, end, latest }] = same;
       const requests = same.map((each) => each.request);
       const clients = unique(requests, ({ client }) => client);

@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
@@ -24,7 +24,7 @@ export const producerStopped: Rule = {
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   *find(model) {
-    for (const group of grouped(silencesAfterErrors(model), ({ failure, topic }) => [
+    for (const group of groupByFields(silencesAfterErrors(model), ({ failure, topic }) => [
       topic.clusterId,
       failure.request.client.id,
       failure.code,
@@ -62,7 +62,7 @@ function* silencesAfterErrors(model: Model) {
   if (failures.length === 0) return;
   const hosts = new Set(failures.map(({ request }) => request.client.host));
   const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
-  const byRequest = indexed(flows, ({ request }) => request);
+  const byRequest = groupBy(flows, ({ request }) => request);
   // A restarted producer may have another client id.
   const newest = new Map<string, Flow>();
   for (const flow of flows) newest.set(`${flow.request.client.host} ${flow.topic.serial}`, flow);

@@ -1,4 +1,4 @@
-import { grouped, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
@@ -19,7 +19,11 @@ export const recordsDuplicated: Rule = {
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
   *find(model) {
-    for (const group of grouped(duplicatesOf(model), ({ retry, isProven }) => [retry.topic.clusterId, retry.request.client.id, isProven])) {
+    for (const group of groupByFields(duplicatesOf(model), ({ retry, isProven }) => [
+      retry.topic.clusterId,
+      retry.request.client.id,
+      isProven,
+    ])) {
       const [{ original, retry, isProven }] = group;
       const { request, errorCode } = original;
       const topics = unique(group, (each) => each.retry.topic);

@@ -1,4 +1,4 @@
-import { grouped, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { skewedRecordsOf } from '../../entities/producers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
@@ -27,7 +27,7 @@ export const timestampsSkewed: Rule = {
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
   *find(model) {
-    for (const group of grouped(skewedRecordsOf(model), (each) => [
+    for (const group of groupByFields(skewedRecordsOf(model), (each) => [
       each.topic.clusterId,
       each.request.client.id,
       unitOf(each),

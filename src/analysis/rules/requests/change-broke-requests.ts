@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { aclResourceMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
@@ -40,7 +40,7 @@ export const changeBrokeRequests: Rule = {
   },
   causedBy: ['topic-replaced'],
   *find(model) {
-    for (const [causingChange, errors] of indexed(reportedErrors(model), ({ failure }) => causingChanges(model).get(failure)))
+    for (const [causingChange, errors] of groupBy(reportedErrors(model), ({ failure }) => causingChanges(model).get(failure)))
       if (causingChange !== undefined) yield describe(model, causingChange, summarize(errors));
   },
 };

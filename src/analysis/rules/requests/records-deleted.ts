@@ -1,4 +1,4 @@
-import { indexed } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -23,7 +23,7 @@ export const recordsDeleted: Rule = {
   },
   *find(model) {
     const losses = adminOperations(model).filter((each) => losesRecords(model, each));
-    const byDoubt = indexed(losses, (each) => mayBeTemporaryTopic(model, each));
+    const byDoubt = groupBy(losses, (each) => mayBeTemporaryTopic(model, each));
     for (const finding of operationFindings(model, byDoubt.get(false) ?? []))
       yield { ...finding, harm: { kind: 'records-lost', count: finding.count } };
     for (const finding of operationFindings(model, byDoubt.get(true) ?? [])) {

@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
@@ -45,7 +45,7 @@ export const recordsRefused: Rule = {
   *find(model) {
     for (const errors of errorGroups(model, 'records', ({ code, isResent }) => [code, isResent]))
       yield describeErrors(model, summarize(errors));
-    for (const closes of grouped(closesAfterProduce(model), ({ topics }) => topics)) yield describeCloses(model, closes);
+    for (const closes of groupByFields(closesAfterProduce(model), ({ topics }) => topics)) yield describeCloses(model, closes);
   },
 };
 

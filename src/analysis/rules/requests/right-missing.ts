@@ -1,4 +1,4 @@
-import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { aclResourceMessage } from '../../../contract/access-words.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
@@ -50,9 +50,9 @@ export const rightMissing: Rule = {
 
 /** Joins the errors of clients that lack the same ACLs. */
 function bySameAcls(model: Model, errors: readonly ReportableError[]): NonEmpty<ReportableError>[] {
-  const byClient = grouped(errors, ({ failure: { request } }) => [request.client.serial, request.principal]);
+  const byClient = groupByFields(errors, ({ failure: { request } }) => [request.client.serial, request.principal]);
   const joinedBy = (identity: (acl: MissingAcl | null) => unknown) =>
-    grouped(byClient, (own) => unique(own, ({ failure }) => JSON.stringify(identity(missingAcl(model, failure)))).sort());
+    groupByFields(byClient, (own) => unique(own, ({ failure }) => JSON.stringify(identity(missingAcl(model, failure)))).sort());
   const byAcl = joinedBy((acl) => acl);
   const groups = byAcl.length <= MAX_FINDINGS ? byAcl : joinedBy((acl) => [acl?.operation, acl?.typeName]);
   return groups.map((clients) => clients.flat() as NonEmpty<ReportableError>);
@@ -62,7 +62,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
   const { failures, failure, clients, apis, codes } = summary;
   const needed = failures.flatMap((each) => missingAcl(model, each) ?? []);
-  const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
+  const acls = groupByFields(needed, (acl) => acl).map(([acl]) => acl);
   const principals = unique(failures, ({ request }) => request.principal).filter((name) => name !== null);
   const refusals = failures.map((each) => refusalOf(model, each));
   // "Lacks an ACL" would be wrong for a client that a DENY blocks or may block, or for which an ALLOW exists.

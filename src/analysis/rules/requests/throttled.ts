@@ -1,4 +1,4 @@
-import { grouped } from '../../../base/collections.ts';
+import { groupByFields } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -33,7 +33,7 @@ export const throttled: Rule = {
     for (const errors of errorGroups(model, 'throttle', senderOf)) {
       const summary = summarize(errors);
       const { failures, failure, clients, apis, longestThrottleMillis } = summary;
-      const isOneSender = grouped(failures, senderOf).length === 1;
+      const isOneSender = groupByFields(failures, senderOf).length === 1;
       // A change that caused the throttling has a finding of its own, which names the quota.
       const {
         sentences = [],

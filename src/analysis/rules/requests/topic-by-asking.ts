@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
@@ -29,7 +29,7 @@ export const topicByAsking: Rule = {
   },
   causedBy: ['topic-replaced'],
   find: (model) =>
-    grouped(detect(model), ({ request, topic, replacement }) => [request.client.serial, topic.clusterId, replacement && topic]).map(
+    groupByFields(detect(model), ({ request, topic, replacement }) => [request.client.serial, topic.clusterId, replacement && topic]).map(
       (created) => describe(model, created),
     ),
 };
@@ -44,7 +44,7 @@ function detect(model: Model) {
     // Somebody outside the capture who deleted the topic may as well have created it again.
     return replacement && !replacement.deletion && autoCreates(model, request) !== 'true' ? [] : { topic, request, replacement };
   });
-  return Array.from(indexed(requests, ({ topic }) => topic).values(), ([first]) => first);
+  return Array.from(groupBy(requests, ({ topic }) => topic).values(), ([first]) => first);
 }
 
 /** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */

@@ -1,4 +1,4 @@
-import { grouped } from '../../../../base/collections.ts';
+import { groupByFields } from '../../../../base/collections.ts';
 import type { ConfigWrite } from '../../../../configs/facts.ts';
 import { isAccepted } from '../../../../configs/writes.ts';
 import { message, plain } from '../../../../contract/message.ts';
@@ -28,7 +28,7 @@ export function controllerDefaultFindings(model: Model): Finding[] {
       const broker = count === null ? null : brokerValue(model, write, key);
       return count === null || broker === null || Number(broker.state.value) === count ? [] : { write, count, broker };
     });
-    const groups = grouped(differing, ({ write, count, broker }) => [
+    const groups = groupByFields(differing, ({ write, count, broker }) => [
       [clusterIdOf(model, write.server), write.client.serial],
       [count, broker.state.value],
     ]);

@@ -1,4 +1,4 @@
-import { indexed } from '../../../../base/collections.ts';
+import { groupBy } from '../../../../base/collections.ts';
 import type { ConfigChange } from '../../../../configs/facts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../../request/instants.ts';
@@ -10,7 +10,7 @@ import type { PartitionState } from '../../../model/topics.ts';
 
 /** The changes of each topic's partitions that added or removed replicas. */
 const resizes = derived((model) =>
-  indexed(
+  groupBy(
     partitionChanges(model).filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
     ({ topic }) => topic,
   ),

@@ -1,4 +1,4 @@
-import { indexed, lastWhere, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { groupBy, lastWhere, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
@@ -91,7 +91,7 @@ const answeredVersions = derived(({ requests, profiles }) => {
 
 /** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
 const closedRequestsByHost = derived((model) =>
-  indexed(inOrder(closedRequests(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
+  groupBy(inOrder(closedRequests(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
 
 /** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
@@ -125,7 +125,7 @@ interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
 /** One finding for each server that closed connections for this reason. */
 export function closedFor(model: Model, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
   const chosen = closings(model).filter((closing) => closing.why === why);
-  return [...indexed(chosen, ({ request }) => request.server)].map(([server, group]) => {
+  return [...groupBy(chosen, ({ request }) => request.server)].map(([server, group]) => {
     const [{ answeredAt, afterMillis }] = group;
     const requests = group.map((each) => each.request);
     const clients = unique(requests, ({ client }) => client);

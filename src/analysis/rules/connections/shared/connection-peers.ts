@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
 import { isAfter, spanOf } from '../../../../request/instants.ts';
 import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
@@ -16,12 +16,12 @@ type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 /** The latest working connection of each host to each server. */
 const working = derived((model) => {
   const all = tcpConnections(model).filter((connection) => isWorking(model, connection));
-  const latest = Array.from(indexed(all, ({ host, server }) => `${host} ${server}`).values(), (same) =>
+  const latest = Array.from(groupBy(all, ({ host, server }) => `${host} ${server}`).values(), (same) =>
     same.reduce((one, other) => (isAfter(other.last, one.last) ? other : one)),
   );
   return {
-    byServer: indexed(latest, ({ server }) => server),
-    byPort: indexed(latest, ({ server }) => `${server.port} ${server.isIpv6}`),
+    byServer: groupBy(latest, ({ server }) => server),
+    byPort: groupBy(latest, ({ server }) => `${server.port} ${server.isIpv6}`),
   };
 });
 

@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
@@ -32,7 +32,7 @@ export function perServer(
   connections: readonly Connection[],
   describe: (words: ConnectionWords, group: NonEmpty<Connection>) => OwnFields,
 ): Finding[] {
-  return [...indexed(connections, ({ server }) => server)].map(([server, group]) => {
+  return [...groupBy(connections, ({ server }) => server)].map(([server, group]) => {
     const [{ client, host }] = group;
     const hosts = unique(group, (each) => each.host);
     const clients = clientsOf(model, group);

@@ -1,4 +1,4 @@
-import { grouped, sumOf } from '../../../../base/collections.ts';
+import { groupByFields, sumOf } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
@@ -15,7 +15,7 @@ const MIN_GROWTH_FACTOR = 1.5;
 /** The findings of `lag-growing` about share groups, from the first and the last lag that a broker reported. They are notices. */
 export function* growingShareLags(model: Model): Generator<Finding> {
   const known = shareOffsetsIn(model).filter(({ first, latest }) => first.lag !== null && latest.lag !== null);
-  for (const offsets of grouped(known, ({ group, topic }) => [group, topic])) {
+  for (const offsets of groupByFields(known, ({ group, topic }) => [group, topic])) {
     const [{ group, topic }] = offsets;
     const [from, to] = [sumOf(offsets, ({ first }) => first.lag ?? 0), sumOf(offsets, ({ latest }) => latest.lag ?? 0)];
     const requests = offsets.flatMap(({ first, latest }) => [first.request, latest.request]);

@@ -1,4 +1,4 @@
-import { indexed } from '../../../../base/collections.ts';
+import { groupBy } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import type { Reading } from '../../../entities/positions.ts';
 import type { Partition } from '../../../entities/topics.ts';
@@ -17,7 +17,7 @@ export function shortName({ request, group }: Consumer): Message {
 /** `client "worker-1" of group "billing"`, `clients "a" and "b" of group "billing" and client "c"` */
 export function fullNames(consumers: readonly Consumer[]): Message {
   const names = Array.from(
-    indexed(consumers, ({ group }) => group),
+    groupBy(consumers, ({ group }) => group),
     ([group, same]) => say.joined(' of ', say.clients(same.map(({ request }) => request.client)), group && say.group(group)),
   );
   return say.listed(names);

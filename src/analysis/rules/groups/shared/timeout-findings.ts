@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message, plain } from '../../../../contract/message.ts';
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../../request/instants.ts';
@@ -138,7 +138,7 @@ export function describePollTimeouts(
 function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const waits = timeouts.flatMap(({ wait }) => wait ?? []);
   // The kind of wait that most of the timeouts have.
-  const [shown] = grouped(waits, ({ since }) => since).sort((one, other) => other.length - one.length);
+  const [shown] = groupByFields(waits, ({ since }) => since).sort((one, other) => other.length - one.length);
   if (shown === undefined) return null;
   const shortest = shown.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
   const longest = maxOf(shown, ({ millis }) => millis);
@@ -147,7 +147,7 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   return message`${often}the consumer left ${time} after ${plain(waitStarts[shown[0].since])}`;
 }
 
-const failuresByGroup = derived((model) => indexed(failuresOf(model), ({ group }) => group));
+const failuresByGroup = derived((model) => groupBy(failuresOf(model), ({ group }) => group));
 
 /** The fields that both kinds of timeout have. `text` describes the consequences. */
 function commonFields(

@@ -1,4 +1,4 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../contract/message.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
@@ -12,14 +12,14 @@ const NAMED_PARTITIONS = 3;
 
 /** Groups the losses that one failure or leader change of a broker caused, by their `acks` and their doubt. */
 export function lossEvents(all: readonly Loss[]): NonEmpty<Loss>[] {
-  return [...indexed(all, ({ acknowledgedBy }) => acknowledgedBy).values()]
+  return [...groupBy(all, ({ acknowledgedBy }) => acknowledgedBy).values()]
     .flatMap(splitByTime)
-    .flatMap((losses) => grouped(losses, ({ acks, doubt }) => [acks, doubt]));
+    .flatMap((losses) => groupByFields(losses, ({ acks, doubt }) => [acks, doubt]));
 }
 
 /** The losses of several partitions are one event if they overlap in time. A partition's next loss is always another one. */
 function splitByTime(losses: readonly Loss[]): Loss[][] {
-  const byLeadership = [...indexed(losses, ({ leadership }) => leadership).values()];
+  const byLeadership = [...groupBy(losses, ({ leadership }) => leadership).values()];
   const events: { readonly losses: Loss[]; readonly proofs: Map<Partition, PacketPosition>; until: PacketPosition }[] = [];
   for (const own of byLeadership.sort(([one], [other]) =>
     compareTimes(one.leadership.lastRequest.sentAt, other.leadership.lastRequest.sentAt),
@@ -77,7 +77,7 @@ export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding 
 
 /** One sentence for each of the first partitions, and one for the rest. */
 export function byPartition(losses: readonly Loss[], sentence: (losses: NonEmpty<Loss>) => Message): Sentences {
-  const all = [...indexed(losses, ({ partition }) => partition).values()];
+  const all = [...groupBy(losses, ({ partition }) => partition).values()];
   const rest = all.length - NAMED_PARTITIONS;
   return [...all.slice(0, NAMED_PARTITIONS).map(sentence), rest > 0 && message`the rest were in ${say.counted(rest, 'other partition')}`];
 }

@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
 import { apiKeysOf, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
@@ -59,8 +59,8 @@ function failedAttempt(model: Model, { request, details: { apiVersion, software,
   return { ...attempt, api: apiVersion === null ? null : { key: request.apiKey, version: apiVersion } };
 }
 
-const loginsByUser = derived(({ logins }) => indexed(logins.all(), ({ user }) => user));
-const loginsByServer = derived(({ logins }) => indexed(logins.all(), ({ request }) => request.server));
+const loginsByUser = derived(({ logins }) => groupBy(logins.all(), ({ user }) => user));
+const loginsByServer = derived(({ logins }) => groupBy(logins.all(), ({ request }) => request.server));
 
 function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Sentences {
   const { server } = failure.request;
@@ -84,7 +84,7 @@ const errorFreeFlows = derived((model) => {
   // With acks=0 nothing shows that the records were accepted.
   const errorFree = flowsOf(model).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
   const byTopic = (role: Flow['role']) =>
-    indexed(
+    groupBy(
       errorFree.filter((flow) => flow.role === role),
       ({ topic }) => topic,
     );

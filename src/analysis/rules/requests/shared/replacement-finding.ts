@@ -1,4 +1,4 @@
-import { indexed } from '../../../../base/collections.ts';
+import { groupBy } from '../../../../base/collections.ts';
 import type { ConfigChange } from '../../../../configs/facts.ts';
 import { valuesMessage } from '../../../../configs/wording.ts';
 import { type Message, message } from '../../../../contract/message.ts';
@@ -20,7 +20,7 @@ const MAX_DESCRIBED = 3;
 const replacingApis = apiKeysOf('DeleteTopics', 'CreateTopics', 'Envelope');
 
 const changesByTopic = derived(({ configs }) =>
-  indexed(
+  groupBy(
     configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none'),
     ({ resource }) => resource.name,
   ),
@@ -33,7 +33,7 @@ export function changedConfigs(model: Model, { topic, creation }: Replacement): 
 }
 
 const unknownTopicFailures = derived((model) =>
-  indexed(
+  groupBy(
     failuresOf(model).filter(({ code }) => unknownTopicErrors.has(code)),
     ({ topic }) => topic,
   ),
