@@ -1,7 +1,7 @@
 // The words for config values and their changes. Findings, `describe`, `timeline` and the HTML report all use these.
 
 import { exactQuantity } from '../base/text/config-values.ts';
-import { type Message, message, plain, term, typed } from '../contract/message.ts';
+import { literal, type Message, message, term, typed } from '../contract/message.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { misplacedText } from '../protocol/schema/config-keys.ts';
 import { canonical, isSameValue } from '../protocol/schema/config-verdicts.ts';
@@ -38,10 +38,10 @@ export function valueMessage(key: string, value: string): Message {
 
 /** What applies without an override. A broker's own properties file is not a default. */
 export function fallbackMessage(resource: Resource, state: ConfigValue): Message {
-  if (state.source === DYNAMIC_DEFAULT_BROKER_CONFIG) return plain('the cluster-wide default');
-  if (!isStaticValue(resource, state)) return plain('the default');
+  if (state.source === DYNAMIC_DEFAULT_BROKER_CONFIG) return literal('the cluster-wide default');
+  if (!isStaticValue(resource, state)) return literal('the default');
   // Each broker has a file of its own, and the capture may not show them all.
-  return plain(isClusterDefault(resource) ? "a broker's static value" : 'its static value');
+  return literal(isClusterDefault(resource) ? "a broker's static value" : 'its static value');
 }
 
 /** ` from 7 days to 1 hour`, ` back to the default`, with the leading space; nothing for a secret. */
@@ -89,11 +89,11 @@ export function isReload({ resource, key, edit, from, to }: Change): boolean {
 /** What a change did, where its action and values would suggest something else. */
 export function effectMessage(change: Change): Message | null {
   const { resource, key, effect, op } = change;
-  if (isReload(change)) return plain('writing the same path makes the broker reload the file, if it was modified');
-  if (effect !== 'not-applied') return effect === 'none' ? plain('nothing changed') : listEditMessage(change);
-  if (op === 'CREATE') return plain('later descriptions have another value');
+  if (isReload(change)) return literal('writing the same path makes the broker reload the file, if it was modified');
+  if (effect !== 'not-applied') return effect === 'none' ? literal('nothing changed') : listEditMessage(change);
+  if (op === 'CREATE') return literal('later descriptions have another value');
   const misplaced = misplacedText(resource.type, key);
-  return plain(`that had no effect: ${misplaced === null ? 'the old value was still reported' : `the key is ${misplaced}`}`);
+  return literal(`that had no effect: ${misplaced === null ? 'the old value was still reported' : `the key is ${misplaced}`}`);
 }
 
 /** Says where an APPEND or a SUBTRACT started, if starting from the inherited list would have had another result. */

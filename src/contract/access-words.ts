@@ -1,7 +1,7 @@
 import { type Acl, ANY_PRINCIPAL, isForAnyResource, WILDCARD } from '../protocol/schema/acls.ts';
 import { type Quota, type QuotaEntity, quotaKeys } from '../protocol/schema/quotas.ts';
 import type { AclChangeRow } from './access-rows.ts';
-import { type Message, message, plain, typed, type ValueKind } from './message.ts';
+import { literal, type Message, message, typed, type ValueKind } from './message.ts';
 import { plainName } from './resource-text.ts';
 
 // The words for ACLs and quotas, in findings, in `timeline` and in the lines of exchanges.
@@ -30,8 +30,8 @@ export function aclMembers(acl: Acl): AclMembers {
 
 /** `topic "orders"`, `the cluster`, `any topic` */
 export function aclResourceMessage({ typeName, name }: { readonly typeName: string; readonly name: string | null }): Message {
-  if (typeName === 'CLUSTER') return plain('the cluster');
-  const type = plain(typeName === 'ANY' ? 'resource' : plainName(typeName));
+  if (typeName === 'CLUSTER') return literal('the cluster');
+  const type = literal(typeName === 'ANY' ? 'resource' : plainName(typeName));
   return name === null ? message`any ${type}` : message`${type} ${typed(resourceKinds[typeName] ?? 'resource', name)}`;
 }
 
@@ -43,10 +43,10 @@ export function patternMessage({ resourceTypeName: typeName, resourceName: name,
 /** What follows ALLOW or DENY: `"User:ann" WRITE on topic "orders" from host 10.0.0.9`. The operation ANY of a filter is left out. */
 export function accessMessage(acl: AclMembers): Message {
   const { principal, operationName, address } = acl;
-  const who = principal === null ? plain('any principal') : typed('principal', principal);
+  const who = principal === null ? literal('any principal') : typed('principal', principal);
   const operation = operationName === 'ANY' ? '' : operationName === 'ALL' ? ' all operations' : ` ${operationName}`;
   const from = address === null ? '' : message` from host ${typed('host', address, address)}`;
-  return message`${who}${plain(operation)} on ${patternMessage(acl)}${from}`;
+  return message`${who}${literal(operation)} on ${patternMessage(acl)}${from}`;
 }
 
 /** `allows "User:ann" WRITE on topic "orders"` */
@@ -56,20 +56,20 @@ export function grantMessage(acl: Acl): Message {
 
 /** `the quota producer_byte_rate of user "ann"` */
 export function quotaMessage({ entity, key }: Pick<Quota, 'entity' | 'key'>): Message {
-  return message`the quota ${plain(key)} of ${quotaEntityMessage(entity)}`;
+  return message`the quota ${literal(key)} of ${quotaEntityMessage(entity)}`;
 }
 
 /** `1024 bytes per second` */
 export function quotaValueMessage({ key, value }: { readonly key: string; readonly value: number | string }): Message {
   const unit = quotaKeys.get(key)?.unit;
-  return message`${typed('value', `${value}`, `${value}`)}${unit === undefined ? '' : plain(` ${unit}`)}`;
+  return message`${typed('value', `${value}`, `${value}`)}${unit === undefined ? '' : literal(` ${unit}`)}`;
 }
 
 /** `user "ann" with the default client-id` */
 export function quotaEntityMessage(entity: QuotaEntity): Message {
   return entity.flatMap(({ type, name }, index) => {
     const part =
-      name === null ? message`the default ${plain(type)}` : message`${plain(type)} ${typed(entityKinds.get(type) ?? 'text', name)}`;
+      name === null ? message`the default ${literal(type)}` : message`${literal(type)} ${typed(entityKinds.get(type) ?? 'text', name)}`;
     return index === 0 ? part : message` with ${part}`;
   });
 }

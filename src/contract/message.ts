@@ -55,7 +55,7 @@ export function message<const Parts extends readonly (Message | number | string)
 }
 
 /** Text that `--redact` leaves unchanged: our own words, and names of codes. */
-export function plain(text: string): Message {
+export function literal(text: string): Message {
   return [text];
 }
 

@@ -6,7 +6,7 @@ import { countWhile, groupBy, interned, type NonEmpty, unique } from '../base/co
 import { globRegex } from '../base/text/glob.ts';
 import { many } from '../base/text/quantities.ts';
 import { clientIdentity } from './client-identity.ts';
-import { type Message, message, plain, typed } from './message.ts';
+import { literal, type Message, message, typed } from './message.ts';
 
 export interface ClientOnHost {
   readonly id: string | null;
@@ -129,7 +129,7 @@ export function byServiceKey<Item>(items: Iterable<Item>, idOf: (item: Item) => 
 /** The id of these clients of one service if they all have the same, otherwise their pattern: `"pricing"`, `clickstream-*`. */
 export function serviceId(clients: Readonly<NonEmpty<ClientOnHost>>, known: KnownIds): Message {
   const ids = unique(clients, ({ id }) => id ?? '') as NonEmpty<string>;
-  if (ids.length === 1) return ids[0] === '' ? plain('(no id)') : typed('client', ids[0]);
+  if (ids.length === 1) return ids[0] === '' ? literal('(no id)') : typed('client', ids[0]);
   return [patternOf(ids, known)];
 }
 
@@ -156,7 +156,7 @@ export function countedServiceId(clients: Readonly<NonEmpty<ClientOnHost>>, know
   if (ids.length === 1) return serviceId(clients, known);
   const pods = unique(ids, podOf);
   const instances = unique(clients, ({ id, host }) => clientIdentity(id, host)).length;
-  return message`${serviceId(clients, known)} (${plain(pods.includes(null) ? many(instances, 'instance') : many(pods.length, 'pod'))})`;
+  return message`${serviceId(clients, known)} (${literal(pods.includes(null) ? many(instances, 'instance') : many(pods.length, 'pod'))})`;
 }
 
 /**
@@ -169,5 +169,5 @@ export function serviceName(clients: Readonly<NonEmpty<ClientOnHost>>, known: Kn
   const hasOneId = clients.every((client) => client.id === id);
   const needsHost = isGenericId(id) || (hasOneId && (hosts > 1 || isDefaultId(id ?? '')));
   const name = countedServiceId(clients, known);
-  return needsHost ? message`${name} on ${hosts > 1 ? plain(many(hosts, 'host')) : typed('host', host, host)}` : name;
+  return needsHost ? message`${name} on ${hosts > 1 ? literal(many(hosts, 'host')) : typed('host', host, host)}` : name;
 }

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { caveatOf, reloadsFile } from '../../src/configs/caveats.ts';
 import { actionMessage, type Change, effectMessage, readBackMessage } from '../../src/configs/wording.ts';
-import { messageText, plain } from '../../src/contract/message.ts';
+import { literal, messageText } from '../../src/contract/message.ts';
 import {
   BROKER,
   DEFAULT_CONFIG,
@@ -128,7 +128,7 @@ for (const [change, expected] of [
   ],
 ] as const) {
   test(`a change is worded as: ${expected}`, (t) => {
-    const parts = [actionMessage(change, plain('it')), effectMessage(change), readBackMessage(change)];
+    const parts = [actionMessage(change, literal('it')), effectMessage(change), readBackMessage(change)];
     t.is(parts.flatMap((part) => (part === null ? [] : messageText(part))).join('; '), expected);
   });
 }

@@ -3,7 +3,7 @@ import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl
 import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../protocol/schema/quotas.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { clusterIdOf } from './brokers.ts';
 import { EntryHistory, type EntryKind, type Moment } from './entry-history.ts';
 
@@ -30,8 +30,8 @@ const quotaKind: EntryKind<QuotaTarget, Quota, QuotaFilter> = {
   before: () => undefined,
 };
 
-const byClusterId = derived(() => new Map<string | null, AccessControl>());
-const allOperations = derived(({ operations }) => operations.all());
+const byClusterId = memoized(() => new Map<string | null, AccessControl>());
+const allOperations = memoized(({ operations }) => operations.all());
 
 /** The ACLs and quotas of a server's cluster. Evidence from a server whose cluster is unknown is included for every cluster. */
 export function accessControlAt(model: Model, server: Server): AccessControl {

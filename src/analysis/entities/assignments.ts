@@ -2,7 +2,7 @@ import { groupBy, interned } from '../../base/collections.ts';
 import { isAfter } from '../../request/instants.ts';
 import type { GroupDescription } from '../model/group-descriptions.ts';
 import type { Member } from '../model/members.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { Participant } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 import { groupOfMember, memberships } from './memberships.ts';
@@ -22,7 +22,7 @@ export function assignedPartitions(model: Model, { assignment = [], request }: M
 }
 
 /** The latest description of each group that has one. */
-export const descriptions = derived(
+export const descriptions = memoized(
   (model): ReadonlyMap<Group, GroupDescription> =>
     new Map(Array.from(model.groupDescriptions.all(), (each) => [groupAt(model, each.groupId, each.request.server), each])),
 );
@@ -34,7 +34,7 @@ export function currentDescription(model: Model, group: Group): GroupDescription
   return description && rebalancedAt && isAfter(rebalancedAt, description.confirmed) ? undefined : description;
 }
 
-const membersById = derived(() => new Map<GroupDescription, Map<string, GroupDescription['members']>>());
+const membersById = memoized(() => new Map<GroupDescription, Map<string, GroupDescription['members']>>());
 
 /** What the latest description of its group says of a member, unless the member was given other partitions afterwards. */
 export function describedTopicsOf(model: Model, member: Member): MemberTopics | undefined {
@@ -62,7 +62,7 @@ export function filledIn(own: MemberTopics | undefined, described: MemberTopics 
 }
 
 /** The topics that any member of a group subscribed to. */
-export const topicsByGroup = derived((model) => {
+export const topicsByGroup = memoized((model) => {
   const topics = new Map<Group, Set<Topic>>();
   for (const { groupId, topic, server } of model.groups.subscriptions())
     if (groupId !== null) interned(topics, groupAt(model, groupId, server), () => new Set()).add(topicAt(model, topic, server));

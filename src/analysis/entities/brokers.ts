@@ -9,7 +9,7 @@
 
 import { groupBy, interned } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { serverAt } from './servers.ts';
 
 /** A node of a cluster with all its listeners, or a single server where the capture doesn't show the node. One object for each. */
@@ -23,11 +23,11 @@ export interface Broker {
   readonly isController: boolean;
 }
 
-const inferredNodeIds = derived(() => new Map<Server, number>());
+const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
 export function identifyServers(model: Model, nodeIds: ReadonlyMap<Server, number>): void {
-  // `derived` caches its values by this object.
+  // `memoized` caches its values by this object.
   model.capture = { ...model.capture };
   for (const [server, nodeId] of nodeIds) inferredNodeIds(model).set(server, nodeId);
 }
@@ -41,7 +41,7 @@ function newBroker(model: Model, nodeId: number | null, clusterId: string | null
 }
 
 /** By cluster id and node id. */
-const nodes = derived((model) => {
+const nodes = memoized((model) => {
   const advertised = Array.from(model.brokers.addresses(), (address) => serverAt(model, address));
   const servers = new Set([...advertised, ...model.directory.all(), ...inferredNodeIds(model).keys()]);
   const all = new Map<string | null, Map<number, Broker>>();
@@ -51,7 +51,7 @@ const nodes = derived((model) => {
   return all;
 });
 
-const byServer = derived(() => new Map<Server, Broker>());
+const byServer = memoized(() => new Map<Server, Broker>());
 
 /** The broker behind a server. */
 export function brokerAt(model: Model, server: Server): Broker {
@@ -96,7 +96,7 @@ export function isAdvertisedPort({ brokers }: Model, { port }: Server): boolean 
 }
 
 /** How many brokers were advertised. */
-export const brokerCount = derived(({ brokers }) => brokers.nodeIds().size);
+export const brokerCount = memoized(({ brokers }) => brokers.nodeIds().size);
 
 /** Whether responses listed brokers, but never this one. Metadata leaves out a broker that is down or fenced. */
 export function isNeverListed(model: Model, { nodeId }: Broker): boolean {

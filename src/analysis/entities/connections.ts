@@ -5,7 +5,7 @@ import type { ConnectionFacts, Side, Stall as StallFacts } from '../../pipeline/
 import { isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { AtServer, Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { type Broker, brokerAt } from './brokers.ts';
 import { serverAt } from './servers.ts';
 
@@ -38,10 +38,10 @@ export type Stall = Resolved<StallFacts>;
 /** SSH, HTTP and HTTPS. */
 const FOREIGN_PORTS = ['22', '80', '443'];
 
-export const pathFacts = derived(({ connections }) => connections.watched.paths());
+export const pathFacts = memoized(({ connections }) => connections.watched.paths());
 
 /** Endpoints that are known to be servers: from the protocol, from a SYN, or because they have several peers. */
-const knownServers = derived((model) => {
+const knownServers = memoized((model) => {
   const all = pathFacts(model);
   const guessed = groupBy(
     all.filter(({ isServerCertain, connections }) => !isServerCertain && connections === 1),
@@ -86,7 +86,7 @@ export function peerHost({ client }: Pick<Endpoints, 'client'>): string {
   return hostOf(client);
 }
 
-const serversByHost = derived(({ directory }) => groupBy(directory.all(), ({ host }) => host));
+const serversByHost = memoized(({ directory }) => groupBy(directory.all(), ({ host }) => host));
 
 /** The brokers that listen at a host's address. None for a loopback address, which every process of a host shares. */
 export function brokersOnHost(model: Model, host: string): Broker[] {
@@ -99,7 +99,7 @@ export function otherSide<Other>(side: Side | Other): Side | Other {
 }
 
 /** The TCP connections, in the order in which they began. */
-export const tcpConnections = derived((model): Connection[] =>
+export const tcpConnections = memoized((model): Connection[] =>
   model.connections.watched.facts().flatMap((facts) => {
     if (facts.attempts > 0) return connectionFrom(model, facts);
     const { client: server, server: client, clientBytes: serverBytes, serverBytes: clientBytes, endedBy } = facts;
@@ -125,7 +125,7 @@ function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts):
   return endedBy === 'client' ? 'closed-by-client' : 'closed-by-server';
 }
 
-const byClient = derived((model) => groupBy(tcpConnections(model), ({ stream }) => model.network.byStream.get(stream)?.client));
+const byClient = memoized((model) => groupBy(tcpConnections(model), ({ stream }) => model.network.byStream.get(stream)?.client));
 
 /**
  * The connections on which a client sent the first request, in the order in which they began. A connection without a request, such as a
@@ -139,7 +139,7 @@ export function connectionsOf(model: Model, client: Client): readonly Connection
 const GAP_CODES: ReadonlySet<Unread['diagnostic']> = new Set(['tcp-gap', 'frames-skipped', 'response-without-request']);
 
 /** The account of unread data, in which the gaps that the network caused are told from those that the capture caused. */
-export const unreadData = derived((model): readonly Unread[] => {
+export const unreadData = memoized((model): readonly Unread[] => {
   const unread = model.capture.record?.unread ?? [];
   const gaps = unread.find(({ diagnostic, reason }) => diagnostic === 'tcp-gap' && reason === 'not-captured');
   const dropped = gaps === undefined ? 0 : sumOf(tcpConnections(model), ({ droppedBytes }) => droppedBytes);
@@ -153,7 +153,7 @@ export const unreadData = derived((model): readonly Unread[] => {
   );
 });
 
-const byEndpoints = derived((model) => groupBy(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
+const byEndpoints = memoized((model) => groupBy(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
 
 /** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
 export function connectionOf(model: Model, { endpoint, server, sentAt }: RequestInfo): Connection | undefined {
@@ -166,7 +166,7 @@ export function speaksPlaintextKafka({ servers }: Model, server: Server): boolea
   return servers.states.get(server)?.isPlaintext === true;
 }
 
-const kafkaPortsAndHosts = derived(({ servers, brokers }) => {
+const kafkaPortsAndHosts = memoized(({ servers, brokers }) => {
   const addresses = [...servers.states.values()].filter(({ apis }) => apis.size > 0).map(({ server }) => server.address);
   return new Set([...addresses.map(portOf), ...brokers.ports(), ...addresses.map(hostOf).filter((host) => !isLoopback(host))]);
 });
@@ -182,7 +182,7 @@ export function isForKafka(model: Model, server: Server): boolean {
   return known.size === 0 || known.has(server.port) || known.has(server.host);
 }
 
-const kafkaServers = derived((model) => {
+const kafkaServers = memoized((model) => {
   const { connections, servers } = model;
   const serverOf = (ends: Pick<ConnectionFacts, 'client' | 'server'>) => oriented(model, ends).server;
   const all = pathFacts(model).map(serverOf);

@@ -2,7 +2,7 @@ import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../
 import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
 import type { AnyResource } from './resources.ts';
@@ -21,7 +21,7 @@ export interface Failure extends Readonly<Omit<StoredFailure, 'failed' | 'recove
 }
 
 /** The errors and throttles of all APIs. */
-export const failuresOf = derived((model): readonly Failure[] => model.errors.all().map((failure) => resolvedFailure(model, failure)));
+export const failuresOf = memoized((model): readonly Failure[] => model.errors.all().map((failure) => resolvedFailure(model, failure)));
 
 /** The part of an episode that a filter selects. */
 export interface FailurePart extends Failure {
@@ -103,7 +103,7 @@ export function countResponses(failures: readonly Failure[]): number {
 
 const clientAndError = ({ request, code }: Failure) => `${request.client.serial} ${code}`;
 
-const failuresWithNames = derived((model) =>
+const failuresWithNames = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ topic, isForUnnamedTopic }) => topic !== null && !isForUnnamedTopic),
     clientAndError,

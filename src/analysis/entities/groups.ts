@@ -1,6 +1,6 @@
 import { interned } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { clusterIdOf } from './brokers.ts';
 
@@ -19,7 +19,7 @@ export class Group {
   }
 }
 
-const groups = derived(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Group>>() }));
+const groups = memoized(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Group>>() }));
 
 /** The group that a message to or from a server named. */
 export function groupAt(model: Model, id: string, server: Server): Group {

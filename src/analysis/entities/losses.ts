@@ -10,7 +10,7 @@ import { elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { IDLE_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../request/timings.ts';
 import type { Leadership } from '../model/leadership.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { type OffsetRange, shareTimestamps } from '../model/offset-ranges.ts';
 import { ACKS_ALL } from '../model/traffic.ts';
 import type { Produced } from '../model/traffic-events.ts';
@@ -43,10 +43,10 @@ export interface Loss {
   readonly doubt: Doubt | null;
 }
 
-const allLosses = derived((model) => truncatedLeaderships(model).flatMap((each) => lossesIn(model, each)));
+const allLosses = memoized((model) => truncatedLeaderships(model).flatMap((each) => lossesIn(model, each)));
 
 /** The proven losses. */
-export const lossesOf = derived((model) => allLosses(model).filter(({ doubt }) => doubt === null));
+export const lossesOf = memoized((model) => allLosses(model).filter(({ doubt }) => doubt === null));
 
 export function possibleLossesOf(model: Model): Loss[] {
   return allLosses(model).filter(({ doubt }) => doubt !== null);
@@ -190,7 +190,7 @@ export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Br
   return before?.replicas.some((replica) => replica === nodeId && !before.isr.includes(replica)) ?? false;
 }
 
-const truncatedRanges = derived((model) =>
+const truncatedRanges = memoized((model) =>
   groupBy(
     truncatedLeaderships(model).flatMap(({ partition, leadership, truncations }) =>
       leadership.ranges.flatMap((range) => {

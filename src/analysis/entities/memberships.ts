@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Member } from '../model/members.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { type Participant, PENDING } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 
@@ -27,7 +27,7 @@ export interface Membership {
 }
 
 /** The membership of each group of which the capture shows a member. */
-export const memberships = derived((model): ReadonlyMap<Group, Membership> => {
+export const memberships = memoized((model): ReadonlyMap<Group, Membership> => {
   const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
   const byGroup = groupBy(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
   const all = new Map<Group, Membership>();
@@ -52,7 +52,7 @@ export function membersOf(model: Model, group: Group): readonly Member[] {
 }
 
 /** Each pair of a client and a group of which it was a member. A static member may have moved to another host. */
-const clientsInGroups = derived((model) => {
+const clientsInGroups = memoized((model) => {
   const pairs = new Set<string>();
   for (const { group, members } of memberships(model).values())
     for (const { request, lastRequest } of members)

@@ -1,6 +1,6 @@
 import { groupBy, interned } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { GroupOffset } from '../model/offsets.ts';
 import { byTime, type Point } from '../model/series.ts';
 import { nextRecord } from '../model/skipped-offsets.ts';
@@ -26,10 +26,10 @@ export function committedOffsetsOf(model: Model, counts: OffsetStores = model): 
   return resolvedOffsets(model, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
 }
 
-const allOffsets = derived((model) => resolvedOffsets(model, model));
-export const offsetsByGroup = derived((model) => groupBy(allOffsets(model), ({ group }) => group));
+const allOffsets = memoized((model) => resolvedOffsets(model, model));
+export const offsetsByGroup = memoized((model) => groupBy(allOffsets(model), ({ group }) => group));
 /** By the client that committed last. */
-export const offsetsByCommitter = derived((model) => groupBy(allOffsets(model), ({ committer }) => committer?.client));
+export const offsetsByCommitter = memoized((model) => groupBy(allOffsets(model), ({ committer }) => committer?.client));
 
 function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): CommittedOffset[] {
   const logs = logsOf(model, traffic);

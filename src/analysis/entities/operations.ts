@@ -1,6 +1,6 @@
 import { groupBy } from '../../base/collections.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { Operation as StoredOperation } from '../model/operations.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type AnyResource, resourceAt } from './resources.ts';
@@ -32,7 +32,7 @@ export function operationsOf(model: Model): Operation[] {
   });
 }
 
-const byTopic = derived((model) => groupBy(operationsOf(model), (each) => ('topic' in each ? each.topic : null)));
+const byTopic = memoized((model) => groupBy(operationsOf(model), (each) => ('topic' in each ? each.topic : null)));
 
 /** The operations of one kind on a topic, in order of time. */
 export function operationsOnTopic(model: Model, topic: Topic, kind: Operation['kind']): Operation[] {

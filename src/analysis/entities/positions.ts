@@ -2,7 +2,7 @@ import { groupBy } from '../../base/collections.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
 import type { GroupStart as StoredStart } from '../model/group-starts.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { brokerAt } from './brokers.ts';
 import { type Group, groupOfConsumer } from './groups.ts';
 import { type InPartition, inPartition, type Partition, type Topic, withPartition } from './topics.ts';
@@ -23,7 +23,7 @@ export type FetchPosition = InPartition<Omit<StoredPosition, 'group' | 'requeste
 export type GroupStart = InPartition<StoredStart> & Reading;
 
 /** The fetch positions of all consumers, in the order of their connections. */
-export const positionsOf = derived((model): FetchPosition[] => {
+export const positionsOf = memoized((model): FetchPosition[] => {
   const stored = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
   return stored.map((position) => {
     const { request, nameOrId: topic } = position;
@@ -31,7 +31,7 @@ export const positionsOf = derived((model): FetchPosition[] => {
   });
 });
 
-export const positionsByClient = derived((model) => groupBy(positionsOf(model), ({ request }) => request.client));
+export const positionsByClient = memoized((model) => groupBy(positionsOf(model), ({ request }) => request.client));
 
 export function groupStartsOf(model: Model): GroupStart[] {
   return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfConsumer(model, start) }));

@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, sumOf } from '../../base/collections.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
 import { isRemoved, mayBeRemoved } from './losses.ts';
@@ -10,14 +10,14 @@ import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts'
 /** A transactional producer in one partition. */
 export type Writer = InPartition<TransactionalWriter>;
 
-export const writersOf = derived((model): Writer[] => Array.from(model.transactions.writers.values(), (each) => inPartition(model, each)));
+export const writersOf = memoized((model): Writer[] => Array.from(model.transactions.writers.values(), (each) => inPartition(model, each)));
 
 /** The topics to which a transaction wrote. */
 export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] {
   return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(model, nameOrId, server));
 }
 
-const abortedWritesIn = derived((model) =>
+const abortedWritesIn = memoized((model) =>
   groupBy(model.transactions.abortedWrites(), ({ log }) => topicAt(model, log.nameOrId, log.server).partition(log.index)),
 );
 
@@ -43,7 +43,7 @@ export function skewedRecordsOf(model: Model) {
  * The batches that were sent again and of which no copy is known to have left the log, by client, topic and certainty. `original` and
  * `retry` are the copies of the first batch. `records` counts the extra copies, and `distinctRecords` counts each record once.
  */
-export const duplicatesOf = derived((model) => {
+export const duplicatesOf = memoized((model) => {
   // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
   const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, request }) => (login === 'expired' ? request.sentAt : [])));
   const repeats = model.producers.repeats

@@ -1,6 +1,6 @@
 import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { compareTimes } from '../../request/instants.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { ListedState } from '../model/topics.ts';
 import { brokerWithId } from './brokers.ts';
 import { type LeaderState, leaderStates } from './leaders.ts';
@@ -15,12 +15,12 @@ interface PartitionHistory {
   readonly leaders: readonly LeaderState[];
 }
 
-const changesByPartition = derived((model) =>
+const changesByPartition = memoized((model) =>
   groupBy(model.topics.changes.values(), ({ topic, partition, to }) => topicAt(model, topic, to.server).partition(partition)),
 );
 
 /** A server of each topic's cluster. */
-const serversByTopic = derived(
+const serversByTopic = memoized(
   (model) => new Map(Array.from(model.topics.partitions('signs'), ({ topic, server }) => [topicAt(model, topic, server), server])),
 );
 
@@ -56,12 +56,12 @@ export function knownPartitions(model: Model, which: 'all' | 'eventful'): Set<Pa
 }
 
 /** The histories of the partitions that may have changed, or are offline or under-replicated. */
-export const partitionHistories = derived((model) =>
+export const partitionHistories = memoized((model) =>
   [...knownPartitions(model, 'eventful')].flatMap((partition) => historiesOf(model, partition)),
 );
 
 /** The changes of each partition's listed state, in order of time. `leader` is the leader after the change. */
-export const partitionChanges = derived((model) =>
+export const partitionChanges = memoized((model) =>
   partitionHistories(model)
     .flatMap(({ partition: { topic }, states }) =>
       states.slice(1).map((to, index) => {

@@ -1,9 +1,9 @@
 import { interned } from '../../base/collections.ts';
 import { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 
 /** Servers that only TCP analysis knows: they had neither a Kafka request nor a TLS handshake. */
-const otherServers = derived(() => new Map<string, Server>());
+const otherServers = memoized(() => new Map<string, Server>());
 
 /** The server at an address. If several servers share the address, `stream` selects that of one connection. */
 export function serverAt(model: Model, address: string, stream?: number): Server {

@@ -1,6 +1,6 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
 import type { Client } from '../../request/request-info.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { SharePartition as StoredPartition } from '../model/share-partitions.ts';
 import type { DeliveryCounts, ShareEvent, ShareDelivery as StoredDelivery, ShareOffset as StoredOffset } from '../model/shares.ts';
 import { type Group, groupAt } from './groups.ts';
@@ -49,6 +49,6 @@ export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts 
 }
 
 /** The partitions of share groups, with the records that are in flight. */
-export const sharePartitionsOf = derived((model): SharePartition[] =>
+export const sharePartitionsOf = memoized((model): SharePartition[] =>
   Array.from(model.sharePartitions.all(), (partition) => inShareGroup(model, partition)),
 );

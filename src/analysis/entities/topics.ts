@@ -1,7 +1,7 @@
 import { groupBy, interned, unique } from '../../base/collections.ts';
 import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import type { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../model/small-index.ts';
 import type { ListedState } from '../model/topics.ts';
 import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/traffic.ts';
@@ -125,7 +125,7 @@ export class Partition {
   }
 }
 
-const topics = derived(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Topic>>() }));
+const topics = memoized(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Topic>>() }));
 
 /** The topic that a message to or from a server gave by its name or its id. */
 export function topicAt(model: Model, nameOrId: string, server: Server): Topic {
@@ -178,11 +178,11 @@ export function flowsOf(model: Model, traffic = model.traffic): readonly Flow[] 
   return resolvedFlows(model, traffic).map((flow) => Object.assign(flow, { group: groups.get(keyOfFlow(flow)) ?? flow.group }));
 }
 
-const allFlows = derived((model) => resolvedFlows(model, model.traffic));
-const flowsByTopic = derived((model) => groupBy(allFlows(model), ({ topic }) => topic));
+const allFlows = memoized((model) => resolvedFlows(model, model.traffic));
+const flowsByTopic = memoized((model) => groupBy(allFlows(model), ({ topic }) => topic));
 
 /** What each client wrote and read. */
-export const flowsByClient = derived((model) => groupBy(allFlows(model), ({ request }) => request.client));
+export const flowsByClient = memoized((model) => groupBy(allFlows(model), ({ request }) => request.client));
 
 function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
@@ -220,9 +220,9 @@ export function logsOf(model: Model, traffic = model.traffic): ReadonlyMap<Parti
   });
 }
 
-const knownLogs = derived(() => new Map<Model['traffic'], Map<Partition, PartitionLog>>());
+const knownLogs = memoized(() => new Map<Model['traffic'], Map<Partition, PartitionLog>>());
 
-const likelyTopics = derived((model) => {
+const likelyTopics = memoized((model) => {
   const likely = new Map<Topic, Topic>();
   const unnamed = allFlows(model).filter(({ role, topic }) => role === 'consumer' && topic.isUnnamed);
   if (unnamed.length === 0) return likely;

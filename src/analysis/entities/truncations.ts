@@ -10,7 +10,7 @@ import { isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { goesBack, type Leadership, type LogHistory } from '../model/leadership.ts';
 import { mayBeSameTopic, NEARBY_LEADERSHIPS } from '../model/losses.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { follows, isInConflict } from '../model/offset-ranges.ts';
 import { isAdvertised, isOneCluster, mayBeOneCluster } from './brokers.ts';
 import { type Partition, topicAt } from './topics.ts';
@@ -37,7 +37,7 @@ export interface TruncatedLeadership {
 
 type Evidence = Omit<Truncation, 'former'>;
 
-export const truncatedLeaderships = derived((model) => model.losses.histories.flatMap((history) => truncatedIn(model, history)));
+export const truncatedLeaderships = memoized((model) => model.losses.histories.flatMap((history) => truncatedIn(model, history)));
 
 function truncatedIn(model: Model, { topic, partition: index, leaderships }: LogHistory): TruncatedLeadership[] {
   const all = leaderships.flatMap((leadership, at) => {

@@ -18,7 +18,7 @@ export function withCluster(model: Model, finding: Finding): Finding {
   const known = [...ids].filter((id) => id !== null);
   const [clusterId] = known;
   if (clusterId === undefined) return finding;
-  const names = message`${say.plural(known.length, 'cluster')} ${say.listed(known.map((id) => typed('cluster', id)))}`;
+  const names = message`${say.plural(known.length, 'cluster')} ${say.list(known.map((id) => typed('cluster', id)))}`;
   return { ...finding, text: [...finding.text, message`this concerns ${names}`], ...(ids.size === 1 && { clusterId }) };
 }
 

@@ -145,7 +145,7 @@ function firstAndOthers(first: Linked, others: readonly Finding[]): OwnFields {
   // Counting a single member takes as much room as quoting it.
   const rest = others.length > MAX_QUOTED + 1 ? others.slice(MAX_QUOTED) : [];
   const [subjects, restSubjects] = [newSubjects(about, others), newSubjects(about, rest, MAX_NAMED)];
-  const more = (findings: readonly Finding[]) => say.counted(findings.length, 'more similar finding');
+  const more = (findings: readonly Finding[]) => say.pluralize(findings.length, 'more similar finding');
   return {
     title: message`${title} (${subjects ? message`also ${subjects}` : message`and ${more(others)}`})`,
     text: [
@@ -166,7 +166,7 @@ function newSubjects(known: About, findings: readonly Finding[], most?: number):
   };
   const groups = all((about) => about.groups);
   if (groups.length > 0)
-    return message`${say.plural(groups.length, 'group')} ${say.listed(
+    return message`${say.plural(groups.length, 'group')} ${say.list(
       groups.map(({ id }) => typed('group', id)),
       most,
     )}`;

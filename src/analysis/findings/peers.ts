@@ -1,12 +1,12 @@
 import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
-import { type Message, message, messageText, plain } from '../../contract/message.ts';
+import { literal, type Message, message, messageText } from '../../contract/message.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import { isGenericId, serviceKey } from '../../contract/service-name.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { isAfter, type Span, spanOf } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import type { Profile } from '../model/profiles.ts';
 import type { Sentences } from './rule.ts';
 import * as say from './say.ts';
@@ -49,14 +49,14 @@ export function onlyOne<Value>(values: readonly Value[] = []): Value | null {
 /** The properties in which attempts are compared. Each phrase completes the sentence "it used ...". */
 const traits: readonly ((attempt: Attempt) => Message | null | undefined)[] = [
   ({ software }) => software && message`${name(software.name)} ${name(software.version)}`,
-  ({ server }) => plain(server.isIpv6 ? 'IPv6' : 'IPv4'),
+  ({ server }) => literal(server.isIpv6 ? 'IPv6' : 'IPv4'),
   ({ api }) => api && message`${say.api(api.key)} version ${api.version}`,
   ({ mechanism }) => (mechanism ? name(mechanism) : null),
-  ({ principal }) => (principal === ANONYMOUS ? plain('no login') : principal ? message`principal ${say.principal(principal)}` : null),
+  ({ principal }) => (principal === ANONYMOUS ? literal('no login') : principal ? message`principal ${say.principal(principal)}` : null),
 ];
 
 function name(text: string): Message {
-  return PLAIN_NAME.test(text) ? plain(text) : say.quoted(text);
+  return PLAIN_NAME.test(text) ? literal(text) : say.quoted(text);
 }
 
 /**
@@ -91,9 +91,9 @@ export function comparedWithPeer<Candidate>(
   const [own, theirs] = [differences.map((each) => each.own), differences.map((each) => each.theirs)];
   const name = asPeer(nameOf(peer, hasSameId));
   return [
-    message`${name} ${success(peer)}${when === null ? '' : plain(` ${when}`)}`,
+    message`${name} ${success(peer)}${when === null ? '' : literal(` ${when}`)}`,
     differences.length > 0 &&
-      message`${name} used ${say.listed(theirs.slice(0, MAX_DIFFERENCES))}, while ${failedName(failed, hasSameId)} used ${say.listed(own.slice(0, MAX_DIFFERENCES))}`,
+      message`${name} used ${say.list(theirs.slice(0, MAX_DIFFERENCES))}, while ${failedName(failed, hasSameId)} used ${say.list(own.slice(0, MAX_DIFFERENCES))}`,
   ];
 }
 
@@ -134,7 +134,7 @@ function asPeer(words: Message): Message {
 
 function failedName(failed: NonEmpty<Attempt>, hasSameId: boolean): Message {
   const isOne = unique(failed, ({ client, host }) => client ?? host).length === 1;
-  return isOne && !hasSameId ? nameOf(failed[0], false) : plain('the failed attempts');
+  return isOne && !hasSameId ? nameOf(failed[0], false) : literal('the failed attempts');
 }
 
 /** The API version of the latest request of this client that the server answered without an error; null if there was none. */
@@ -148,7 +148,7 @@ export function servedApi(
 }
 
 /** The profiles of the clients whose requests succeeded, by server and API key. */
-const servedProfiles = derived(({ profiles }) => {
+const servedProfiles = memoized(({ profiles }) => {
   const all = [...profiles.all()].flatMap((profile) =>
     [...(profile.served ?? [])].flatMap(([server, versions]) =>
       Array.from(versions.keys(), (apiKey) => ({ profile, key: `${server} ${apiKey}` })),

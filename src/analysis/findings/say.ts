@@ -1,7 +1,7 @@
 import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
-import { type Message, message, messageText, plain, term, typed } from '../../contract/message.ts';
+import { literal, type Message, message, messageText, term, typed } from '../../contract/message.ts';
 import { byServiceKey, type ClientOnHost, countedServiceId, isDefaultId, KnownIds, serviceName } from '../../contract/service-name.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
@@ -35,33 +35,33 @@ function safeName(name: string): string {
 
 /** An address without its port. */
 export const host = (address: string) => typed('host', hostOf(address), hostOf(address));
-export const api = (apiKey: number) => plain(codeName(apiNames, apiKey));
+export const api = (apiKey: number) => literal(codeName(apiNames, apiKey));
 export const error = (code: number) => term('error', codeName(errorNames, code));
 export const configKey = (key: string) => term('config', key);
 /** A bare node id. */
 export const node = (nodeId: number | string) => term('broker', String(nodeId));
 
 export function clientId(id: string | null): Message {
-  return id === null ? plain('a client without an id') : typed('client', id);
+  return id === null ? literal('a client without an id') : typed('client', id);
 }
 
 /** `topic "orders"`, `broker 1`, `all brokers`. */
 export function resource(typeName: string, name: string): Message {
-  if (typeName === 'BROKER' && name === '') return plain('all brokers');
+  if (typeName === 'BROKER' && name === '') return literal('all brokers');
   if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of unknown type`;
   const kind = typeName === 'TOPIC' ? 'topic' : typeName === 'GROUP' ? 'group' : typeName === 'USER' ? 'user' : 'resource';
   const isNodeId = typeName.startsWith('BROKER') && /^\d+$/.test(name);
-  return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? node(name) : typed(kind, name)}`;
+  return message`${literal(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? node(name) : typed(kind, name)}`;
 }
 
 /** `host 10.0.0.9`, `hosts 10.0.0.8 and 10.0.0.9` */
 export function hosts(all: readonly string[], most = MAX_LISTED): Message {
-  return message`${plural(all.length, 'host')} ${listed(all.map(host), most)}`;
+  return message`${plural(all.length, 'host')} ${list(all.map(host), most)}`;
 }
 
 /** For titles: `host 10.0.0.9`, `3 hosts` */
 export function hostsInBrief(all: readonly string[]): Message {
-  return all.length === 1 ? hosts(all) : counted(all.length, 'host');
+  return all.length === 1 ? hosts(all) : pluralize(all.length, 'host');
 }
 
 /** The clients of each name in a list: of each service, or of each id if there are few. */
@@ -78,7 +78,7 @@ function hasOneId(all: readonly ClientOnHost[]): boolean {
 export function clientIds(all: readonly ClientOnHost[]): Message {
   const known = new KnownIds(all);
   const names = byName(all).map((same) => (hasOneId(same) ? clientId(same[0].id) : countedServiceId(same, known)));
-  return message`${hasOneId(all) ? 'client' : 'clients'} ${listed(names)}`;
+  return message`${hasOneId(all) ? 'client' : 'clients'} ${list(names)}`;
 }
 
 /** `client "till"`. Adds the host if the id is missing or a library default: `client "rdkafka" on 10.0.0.8`. */
@@ -99,11 +99,11 @@ export function clients(all: readonly ClientOnHost[], most = MAX_LISTED): Messag
     if (!hasOneId(same)) return serviceName(same, known);
     const addresses = unique(same, (each) => each.host).map(host);
     const { id } = same[0];
-    const where = addresses.length >= MAX_LISTED ? message`${addresses.length} hosts` : listed(addresses);
+    const where = addresses.length >= MAX_LISTED ? message`${addresses.length} hosts` : list(addresses);
     if (!id) return message`(no id) on ${where}`;
     return isDefaultId(id) || (addresses.length > 1 && isOne) ? message`${clientId(id)} on ${where}` : clientId(id);
   });
-  return message`${isOne && all.length > 0 ? 'client' : 'clients'} ${listed(names, most)}`;
+  return message`${isOne && all.length > 0 ? 'client' : 'clients'} ${list(names, most)}`;
 }
 
 /** `cart-* (6 pods)`; null unless the clients are several instances of one service, with different ids. */
@@ -115,7 +115,7 @@ function soleService(all: readonly Client[]): Message | null {
 /** For titles that have no room for a second name: `client "a"`, `cart-* (6 pods)`, `3 clients`. */
 export function clientOrCount(all: readonly Client[]): Message {
   const [first, ...others] = new Set(all);
-  return first && others.length === 0 ? client(first) : (soleService(all) ?? counted(others.length + 1, 'client'));
+  return first && others.length === 0 ? client(first) : (soleService(all) ?? pluralize(others.length + 1, 'client'));
 }
 
 /** For titles: `client "a"`, `clients cart-* (6 pods)`, `client "a" and 9 other clients`. */
@@ -149,21 +149,21 @@ export function topic({ name, isUnnamed }: Topic): Message {
 /** `topic "a"`, `topics "a", "b", "c" and 7 more` */
 export function topics(all: readonly Topic[]): Message {
   const each = [...new Set(all)];
-  if (each.some(({ isUnnamed }) => isUnnamed)) return listed(each.map(topic));
-  return message`${plural(each.length, 'topic')} ${listed(each.map(({ name }) => typed('topic', name)))}`;
+  if (each.some(({ isUnnamed }) => isUnnamed)) return list(each.map(topic));
+  return message`${plural(each.length, 'topic')} ${list(each.map(({ name }) => typed('topic', name)))}`;
 }
 
 /** `partition 2 of topic "a"`, `partitions 0 and 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
 export function partitions(all: readonly Partition[]): Message {
   const each = [...new Set(all)];
   const [first, ...others] = unique(each, (partition) => partition.topic);
-  if (first === undefined) return plain('no partition');
-  if (others.length > 0) return message`${counted(each.length, 'partition')} of ${counted(others.length + 1, 'topic')}`;
+  if (first === undefined) return literal('no partition');
+  if (others.length > 0) return message`${pluralize(each.length, 'partition')} of ${pluralize(others.length + 1, 'topic')}`;
   const indexes = each.map(({ index }) => index).sort((one, other) => one - other);
   const which =
     each.length > MAX_LISTED
-      ? counted(each.length, 'partition')
-      : message`${plural(each.length, 'partition')} ${listed(indexes.map((index) => message`${index}`))}`;
+      ? pluralize(each.length, 'partition')
+      : message`${plural(each.length, 'partition')} ${list(indexes.map((index) => message`${index}`))}`;
   return message`${which} of ${topic(first)}`;
 }
 
@@ -174,7 +174,7 @@ export function group({ id }: Pick<Group, 'id'>): Message {
 
 /** `broker 3`; `broker 10.0.0.3:9092` where its node id isn't known. */
 export function broker({ nodeId, servers, isController }: Broker): Message {
-  return message`${isController ? 'controller' : 'broker'} ${nodeId === null ? listed(servers.map(server)) : node(nodeId)}`;
+  return message`${isController ? 'controller' : 'broker'} ${nodeId === null ? list(servers.map(server)) : node(nodeId)}`;
 }
 
 /** `broker 1`, `brokers 1 and 2`; `nodes 1 and 9` if only some are controllers. */
@@ -182,7 +182,7 @@ export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
   const each = [...new Set(all)].sort((one, other) => (one.nodeId ?? Number.MAX_VALUE) - (other.nodeId ?? Number.MAX_VALUE));
   const controllers = each.filter(({ isController }) => isController).length;
   const noun = controllers === 0 ? 'broker' : controllers === each.length ? 'controller' : 'node';
-  return message`${plural(each.length, noun)} ${listed(
+  return message`${plural(each.length, noun)} ${list(
     each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])),
     most,
   )}`;
@@ -201,31 +201,31 @@ export function listener(model: Model, at: Server, form: 'full' | 'short' = 'ful
 
 /** `once`, `24 times` */
 export function times(count: number): Message {
-  return count === 1 ? plain('once') : count === 2 ? plain('twice') : counted(count, 'time');
+  return count === 1 ? literal('once') : count === 2 ? literal('twice') : pluralize(count, 'time');
 }
 
 export function plural(count: number, noun: string): Message {
-  return plain(quantities.plural(count, noun));
+  return literal(quantities.plural(count, noun));
 }
 
 /** `3 connections` */
-export function counted(count: number, noun: string): Message {
-  return plain(quantities.many(count, noun));
+export function pluralize(count: number, noun: string): Message {
+  return literal(quantities.many(count, noun));
 }
 
 /** `7,221` */
 export function number(count: number): Message {
-  return plain(quantities.countText(count));
+  return literal(quantities.countText(count));
 }
 
 /** `2.5 min`, `9.9 s`, `200 ms` */
 export function duration(millis: number): Message {
-  return plain(Number.isNaN(millis) ? 'an unknown time' : quantities.durationText(millis));
+  return literal(Number.isNaN(millis) ? 'an unknown time' : quantities.durationText(millis));
 }
 
 /** `50 MiB`, `1000 bytes` */
 export function bytes(count: number): Message {
-  return plain(quantities.sizeText(count));
+  return literal(quantities.sizeText(count));
 }
 
 /** `2 MiB` if all amounts read alike, else the smallest: `2 MiB or more`. */
@@ -235,7 +235,7 @@ export function atLeast(amounts: readonly number[], phrase: (amount: number) => 
 }
 
 /** `a, b, c and 7 more`, without duplicates. */
-export function listed(items: readonly Message[], most = MAX_LISTED): Message {
+export function list(items: readonly Message[], most = MAX_LISTED): Message {
   if (items.length === 1) return items[0] as Message;
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
   const shown = all.length > most + 1 ? [...all.slice(0, most), message`${all.length - most} more`] : all;

@@ -11,7 +11,7 @@ import { type Message, message, typed } from '../../contract/message.ts';
 import { byServiceKey, isGenericId, KnownIds, serviceId, serviceKey, serviceName } from '../../contract/service-name.ts';
 import type { Client } from '../../request/request-info.ts';
 import { flowsByClient } from '../entities/topics.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import * as say from './say.ts';
 
 /** In a capture with more clients than this, people look for services rather than for instances. */
@@ -92,9 +92,9 @@ export function consumerName(model: Model, { clients, name }: Service<unknown>):
   return message`${serviceName(clients, knownIds(model))}${hasOtherHosts ? message`, such as ${say.host(first.host)}` : ''}`;
 }
 
-const serviceKeys = derived(() => new Map<Client, string>());
-const allClients = derived(({ clients }) => [...clients.all()]);
-export const knownIds = derived((model) => new KnownIds(allClients(model)));
+const serviceKeys = memoized(() => new Map<Client, string>());
+const allClients = memoized(({ clients }) => [...clients.all()]);
+export const knownIds = memoized((model) => new KnownIds(allClients(model)));
 
 /** What tells a client with a generic id from others with that id. */
 interface Work {
@@ -115,7 +115,7 @@ function workOf(model: Model, client: Client): Work | null {
   return most === undefined ? null : { kind: 'topic', name: most.topic.name };
 }
 
-const sharedGenericKeys = derived((model) => {
+const sharedGenericKeys = memoized((model) => {
   const generic = allClients(model).filter(({ id }) => isGenericId(id));
   const shared = byServiceKey(generic, ({ id }) => id).filter((same) => same.some(({ host }) => host !== same[0].host));
   return new Set(shared.map(([{ id }]) => serviceKey(id)));
@@ -124,7 +124,7 @@ const sharedGenericKeys = derived((model) => {
 /** The default id of a Java consumer (`ConsumerConfig.maybeOverrideClientId`). It shows the group even if its coordinator wasn't captured. */
 const JAVA_CONSUMER = /^consumer-(?!null-)(.+)-\d+$/;
 
-const groupsByHost = derived((model) => {
+const groupsByHost = memoized((model) => {
   const groups = new Map<string, Set<string>>();
   const add = ({ host }: Client, group: string) => interned(groups, host, () => new Set()).add(group);
   const members = new Set<Client>();

@@ -12,7 +12,7 @@ import type { Group } from '../entities/groups.ts';
 import { memberships } from '../entities/memberships.ts';
 import { committedOffsetsOf } from '../entities/offsets.ts';
 import { flowsOf } from '../entities/topics.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { leaderMoves } from './brokers/leader-moves.ts';
 import { brokerOf, outages } from './brokers/outages.ts';
 import { paths } from './network/paths.ts';
@@ -28,7 +28,7 @@ export function isCapturedAtServer(model: Model, server: Server): boolean {
 }
 
 /** Whether the capture would show a client's requests to any broker: it was taken on the client's host, or it has all brokers. */
-export const wouldShowAllBrokers = derived((model) => {
+export const wouldShowAllBrokers = memoized((model) => {
   const clientHosts = new Set(Array.from(model.profiles.all(), ({ client }) => client.host));
   if (clientHosts.size === 1 && ![...clientHosts].some(isLoopback)) return true;
   // The other brokers respond in a capture at one broker too, but only to that broker.
@@ -41,7 +41,7 @@ export const wouldShowAllBrokers = derived((model) => {
  * The broker at which the capture was taken, if its cluster has others: its host is an end of every path, and several hosts connect to it.
  * Always null without TCP analysis.
  */
-export const capturedBroker = derived((model): Broker | null => {
+export const capturedBroker = memoized((model): Broker | null => {
   if (brokerCount(model) < 2 || hasSeveralClusters(model) || sharedAddressesOf(model).length > 0) return null;
   const all = [...paths(model).values()];
   const remote = all.filter(({ host, server }) => host !== server.host);
@@ -58,7 +58,7 @@ export const capturedBroker = derived((model): Broker | null => {
 });
 
 /** What the {@link capturedBroker} leads and coordinates at the end. The capture can show only such partitions and groups. */
-export const capturePoint = derived((model): CapturePoint | null => {
+export const capturePoint = memoized((model): CapturePoint | null => {
   const broker = capturedBroker(model);
   if (broker === null || broker.nodeId === null) return null;
   const lastStop = outages(model).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage) === broker);
@@ -102,7 +102,7 @@ export function onlyBrokerOf(model: Model, { host }: { readonly host: string }):
 }
 
 /** This uses only the requests that `traffic` reads, and no TCP analysis, so that `traffic` and `summary` decide alike. */
-const hostsWithSeveralClientHosts = derived((model) => {
+const hostsWithSeveralClientHosts = memoized((model) => {
   const requests = [
     ...flowsOf(model).map(({ request }) => request),
     ...[...model.groups.members()].flatMap(({ request, lastRequest }) => [request, lastRequest]),

@@ -6,7 +6,7 @@ import { elapsed, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { type Connection, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
 
@@ -43,11 +43,11 @@ export function wouldShowResponse(model: Model, { server, endpoint, sentAt }: Re
  * Whether the capture would show connections being closed. A Wireshark export of only the packets displayed as Kafka has no FIN or RST, so
  * every connection in it seems to stay open.
  */
-export const wouldShowClosing = derived((model) => tcpConnections(model).some(({ hasBareSegment }) => hasBareSegment));
+export const wouldShowClosing = memoized((model) => tcpConnections(model).some(({ hasBareSegment }) => hasBareSegment));
 
-const pathsByServer = derived((model) => groupBy(pathFacts(model), ({ server }) => server));
+const pathsByServer = memoized((model) => groupBy(pathFacts(model), ({ server }) => server));
 
-const oneWayPaths = derived((model) => {
+const oneWayPaths = memoized((model) => {
   const paths = pathFacts(model);
   // An extract has no headers of either direction.
   if (!paths.some(({ toServer, toClient }) => toServer.isSeen || toClient.isSeen)) return new Set<string>();
@@ -94,7 +94,7 @@ export function ifWithinAnother({ connections }: Model, at: PacketPosition): Pac
  * Whether the capture lost any packets. A gap is only revealed by a later packet, so in such a capture the last packets of a connection may
  * be missing unnoticed.
  */
-export const lacksPackets = derived((model) =>
+export const lacksPackets = memoized((model) =>
   unreadData(model).some(
     ({ reason, diagnostic }) => reason === 'not-captured' && (diagnostic === 'tcp-gap' || diagnostic === 'packets-dropped'),
   ),
@@ -108,7 +108,7 @@ function hasHole({ connections }: Model, endpoint: string, server: Server, [from
 }
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
-export const uncapturedPeriods = derived((model) => {
+export const uncapturedPeriods = memoized((model) => {
   const { connections, servers } = model;
   const connectionsWithHoles = groupBy(connections.holes.connections(), ({ server }) => server);
   const late = groupBy(connections.late.values(), ({ request }) => request.server);
@@ -138,7 +138,7 @@ export const uncapturedPeriods = derived((model) => {
  * For each server, the start and end of its capture. Each is null unless another capture was running at that time. That happens only with
  * captures from several hosts, since rotated files don't overlap.
  */
-const capturedSpans = derived((model) => {
+const capturedSpans = memoized((model) => {
   const { captureSpans } = model.connections;
   const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
   for (const [server, connections] of groupBy(tcpConnections(model), (each) => each.server)) {

@@ -7,7 +7,7 @@ import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { connectionOf, tcpConnections } from '../entities/connections.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { capturedUntil, ifWithinAnother, uncapturedPeriods, wouldShowClosing } from './coverage.ts';
@@ -51,7 +51,7 @@ function earliestStart(periods: readonly Interval[]): Instant | null {
 }
 
 /** In order of time. If a server's traffic was missed while nothing at all was captured, the capture of every server was interrupted. */
-const interruptions = derived((model) => {
+const interruptions = memoized((model) => {
   const byServer = new Map(
     Array.from(uncapturedPeriods(model), ([server, periods]) => [
       server,
@@ -63,7 +63,7 @@ const interruptions = derived((model) => {
 });
 
 /** The pauses of the whole capture in which connections were probably opened or closed. No gap shows these if no connection outlasts them. */
-const likelyInterruptions = derived((model) => {
+const likelyInterruptions = memoized((model) => {
   const pauses = model.connections.watched.pauses();
   if (pauses.length === 0 || !wouldShowClosing(model)) return [];
   const revealed = new Set([...pausesHidingHandshakes(model), ...pausesHidingCloses(model)]);

@@ -94,7 +94,7 @@ export class Model {
 }
 
 /** Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. */
-export function derived<Value>(derive: (model: Model) => Value): (model: Model) => Value {
+export function memoized<Value>(derive: (model: Model) => Value): (model: Model) => Value {
   const values = new WeakMap<CaptureState, Value>();
   return (model) => {
     if (!values.has(model.capture)) values.set(model.capture, derive(model));

@@ -2,7 +2,7 @@ import { groupBy } from '../../base/collections.ts';
 import { caveatOf, ROLES } from '../../configs/caveats.ts';
 import type { Configured } from '../../configs/last-values.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
-import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
+import { literal, type Message, message, messageText, withMessages } from '../../contract/message.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { overriddenSentence } from '../findings/wording/config-changes.ts';
@@ -54,7 +54,7 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
       const { key, caveat } = last;
       const change = lastChanges.get(key);
       if (change === undefined && (onlyChanges || !scope.hasKey(key))) continue;
-      if (caveat !== null && change?.effect !== 'not-applied') yield row(key, 'caveat', plain(caveat));
+      if (caveat !== null && change?.effect !== 'not-applied') yield row(key, 'caveat', literal(caveat));
       if (change !== undefined || last.value === null || last.isSecret) continue;
       const value = () => sourcedMessage(resource, key, last);
       if (last.isOutdated) yield row(key, 'replaced', message`it was ${value()}, but a later change may have replaced that`);

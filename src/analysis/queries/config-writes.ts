@@ -7,7 +7,7 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { redundantWrites } from '../inference/configs/redundant-writes.ts';
-import { derived, type Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */
@@ -48,7 +48,7 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
   }
 }
 
-const deletions = derived(({ operations, topics }) =>
+const deletions = memoized(({ operations, topics }) =>
   groupBy(operations.all(), (each) => (each.kind === 'topic-deleted' ? topics.name(each.topic) : null)),
 );
 

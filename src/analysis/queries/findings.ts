@@ -12,7 +12,7 @@ import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
 import { knownIds } from '../findings/services.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
-import { derived } from '../model/model.ts';
+import { memoized } from '../model/model.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -26,7 +26,7 @@ export interface Found {
 }
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
-export const linkedFindings = derived((model) => {
+export const linkedFindings = memoized((model) => {
   const completed = (finding: Finding) => withCluster(model, withConfigValues(model, finding));
   return link(rules.flatMap((rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: completed(finding) }))));
 });

@@ -2,7 +2,7 @@
 // name no cause.
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
-import { type Message, message, messageText, plain, withMessages } from '../../contract/message.ts';
+import { literal, type Message, message, messageText, withMessages } from '../../contract/message.ts';
 import type { FailureRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
@@ -154,8 +154,8 @@ function meaningSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
   const [failure] = alike;
   const isBriefAtFollower = ({ request, code, longestMillis }: Failure) =>
     request.apiKey === FETCH && request.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
-  if (alike.every(isBriefAtFollower)) return plain('a follower gets this briefly when a partition is created, moved or deleted');
-  return hintOf(model, failure, failure.last)?.sentence ?? plain(errorFacts(failure.request.apiKey, failure.code).meaning);
+  if (alike.every(isBriefAtFollower)) return literal('a follower gets this briefly when a partition is created, moved or deleted');
+  return hintOf(model, failure, failure.last)?.sentence ?? literal(errorFacts(failure.request.apiKey, failure.code).meaning);
 }
 
 function otherAttempts(scope: Scope): OtherFailure[] {

@@ -3,7 +3,7 @@
 // names, `profiles/` describes each client, and `overview/` prepares the page of `report`.
 
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
-import { message, messageText, plain, typed, withMessages } from '../../contract/message.ts';
+import { literal, message, messageText, typed, withMessages } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { ApiRow, CaptureRow, ClientRow, RefusalRow, SummaryRow } from '../../contract/rows.ts';
 import { type ClientOnHost, countedServiceId, serviceId, serviceKey } from '../../contract/service-name.ts';
@@ -237,7 +237,7 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
     const { server, serverName, version, cipher, certificate, reason, first } = facts;
     if (!scope.hasOccurrence({ server, first, last: null })) continue;
     const text = `the ${facts.alert?.from} ${facts.alert?.words}`;
-    const alert = facts.alert && withMessages({ from: facts.alert.from, name: facts.alert.name, text }, { text: plain(text) });
+    const alert = facts.alert && withMessages({ from: facts.alert.from, name: facts.alert.name, text }, { text: literal(text) });
     yield { type: 'tls', server, serverName, version, cipher, certificate, reason, alert, ...counts, ...packets.ref(first) };
   }
   for (const { first, apiName, path, client, sender, key } of exposuresOf(scope.model).filter((each) => isExposureChosen(each, scope)))

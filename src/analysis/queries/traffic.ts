@@ -147,7 +147,7 @@ export class TrafficQuery {
     const all = byServiceInTopic(model, producers, ({ request }) => request.client);
     if (all.length === producers.length || !isWorthFolding(model, producers.length, NAMED_PRODUCERS - 1)) return row;
     const largest = largestFirst(all, ({ items }) => sumOf(items, ({ bytes }) => bytes));
-    const services = say.listed(
+    const services = say.list(
       largest.map((service) => serviceCell(model, service, row.topic)),
       NAMED_PRODUCERS - 1,
     );

@@ -1,6 +1,6 @@
 import { unique } from '../../base/collections.ts';
 import { capturePointText } from '../../contract/capture-point.ts';
-import { type Message, message, plain } from '../../contract/message.ts';
+import { literal, type Message, message } from '../../contract/message.ts';
 import { brokerAt, brokerWithId } from '../entities/brokers.ts';
 import * as say from '../findings/say.ts';
 import { capturedBroker, capturePoint, wouldShowAllBrokers } from '../inference/capture-point.ts';
@@ -13,17 +13,17 @@ import type { Model } from '../model/model.ts';
  */
 export function missingGroupHints(model: Model, named: readonly Coordinator[]): Message[] {
   const point = capturePoint(model);
-  const here = point ? [plain(`This capture was taken ${capturePointText(point)}.`)] : [];
+  const here = point ? [literal(`This capture was taken ${capturePointText(point)}.`)] : [];
   const captured = point ? [capturedBroker(model)] : Array.from(model.servers.states.keys(), (server) => brokerAt(model, server));
   const coordinators = unique(named, ({ nodeId, server }) => brokerWithId(model, nodeId, server));
   if (coordinators.length === 0) {
     if (wouldShowAllBrokers(model)) return [];
     return [
       ...here,
-      plain(
+      literal(
         "A capture shows a group only if it has the traffic of the group's coordinator. Capture at the broker that this command names:",
       ),
-      plain('  kafka-consumer-groups.sh --bootstrap-server HOST:PORT --describe --state --group GROUP'),
+      literal('  kafka-consumer-groups.sh --bootstrap-server HOST:PORT --describe --state --group GROUP'),
     ];
   }
   const response = message`A FindCoordinator response names ${say.brokers(coordinators)} as the group's coordinator`;

@@ -5,11 +5,11 @@ import { memberships } from '../entities/memberships.ts';
 import { operationsOf } from '../entities/operations.ts';
 import { flowsOf } from '../entities/topics.ts';
 import type { Finding } from '../findings/rule.ts';
-import { derived } from '../model/model.ts';
+import { memoized } from '../model/model.ts';
 import type { Scope } from './scope.ts';
 
 /** An ACL may name a prefix, or a topic or group that doesn't exist. Those have no page. */
-const unusedAclTargets = derived((model): ReadonlySet<unknown> => {
+const unusedAclTargets = memoized((model): ReadonlySet<unknown> => {
   const targets = new Set<unknown>(operationsOf(model).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
   if (targets.size === 0) return targets;
   const failed = failuresOf(model).flatMap(({ topic, group }) => [topic, group]);

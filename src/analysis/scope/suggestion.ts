@@ -12,7 +12,7 @@ import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';
 import type { Finding } from '../findings/rule.ts';
 import { QUICK_MILLIS } from '../model/connections.ts';
-import { derived } from '../model/model.ts';
+import { memoized } from '../model/model.ts';
 import { resourceOf, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
@@ -126,7 +126,7 @@ function topicOf(finding: Finding, apis: readonly number[], scope: Scope): Optio
 }
 
 /** Whether some traffic names topics only by id. A pipe can't be read ahead to resolve an id, so the command then gives name and id. */
-const hasIdOnlyTopics = derived(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
+const hasIdOnlyTopics = memoized(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
 
 function byNameAndId(name: string, { model: { topics, traffic } }: Scope): OptionWords[] {
   const id = topics.id(name);

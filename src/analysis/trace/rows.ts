@@ -1,7 +1,7 @@
 import { interned, unique } from '../../base/collections.ts';
 import { durationText } from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
-import { plain, withMessages } from '../../contract/message.ts';
+import { literal, withMessages } from '../../contract/message.ts';
 import type { StepRow } from '../../contract/step-row.ts';
 import { isoTime } from '../../contract/time.ts';
 import { phraseText } from '../../phrases/description.ts';
@@ -82,7 +82,7 @@ export function stepRows(tracer: Tracer, model: Model, packets: PacketNames): St
       text,
     };
     // `text` is already redacted: the describer has inserted the pseudonyms.
-    return withMessages(row, { text: plain(text) });
+    return withMessages(row, { text: literal(text) });
   };
   // A reconnect comes before the step of its connection, which has the same time.
   const rank = ({ entry }: Step) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);

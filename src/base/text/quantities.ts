@@ -27,13 +27,13 @@ export function plural(count: number, noun: string): string {
 }
 
 /** `1 byte`, `7221 bytes`: for diagnostics, which scripts read, and for lengths in a message. */
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count} ${plural(count, noun)}`;
 }
 
 /** `1 exchange was`, `2 exchanges were` */
-export function countedWere(count: number, noun: string): string {
-  return `${counted(count, noun)} ${count === 1 ? 'was' : 'were'}`;
+export function pluralizeWithVerb(count: number, noun: string): string {
+  return `${pluralize(count, noun)} ${count === 1 ? 'was' : 'were'}`;
 }
 
 /** `7,221 packets`: for all other counts. */
@@ -52,7 +52,7 @@ export function bytesText(bytes: number): string {
 
 /** A limit or a buffer size, which is usually set in powers of two: `1000 bytes`, `50 MiB`. */
 export function sizeText(bytes: number): string {
-  if (bytes < 1024) return counted(bytes, 'byte');
+  if (bytes < 1024) return pluralize(bytes, 'byte');
   const unit = Math.min(Math.floor(Math.log2(bytes) / 10), BINARY_UNITS.length - 1);
   return `${tenths(bytes / 1024 ** unit)} ${BINARY_UNITS[unit]}`;
 }

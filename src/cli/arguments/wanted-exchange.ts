@@ -1,4 +1,4 @@
-import { countedWere } from '../../base/text/quantities.ts';
+import { pluralizeWithVerb } from '../../base/text/quantities.ts';
 import { exchangeId } from '../../contract/exchange-id.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Frame } from '../../pipeline/kafka/exchange.ts';
@@ -121,5 +121,5 @@ function captureIndex(packet: number, name: string | undefined, captures: readon
 
 function countText(exchanges: number): string {
   if (exchanges === 0) return 'no exchange was found';
-  return `${countedWere(exchanges, 'exchange')} found`;
+  return `${pluralizeWithVerb(exchanges, 'exchange')} found`;
 }

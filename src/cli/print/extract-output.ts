@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { counted } from '../../base/text/quantities.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import { ExtractedPackets } from '../../extract/extracted-packets.ts';
 import { PcapngWriter } from '../../extract/pcapng-writer.ts';
 import { RedactedPackets } from '../../extract/redacted-packets.ts';
@@ -53,7 +53,7 @@ async function extractTo(file: OutputFile, run: Run, pass: Pass): Promise<void> 
   file.commit();
   const { complete, partial, unanswered } = record.exchanges;
   const clauses = [
-    `${counted(packets, 'packet')} of ${counted(complete + partial + unanswered, 'exchange')} written to ${file.name}`,
+    `${pluralize(packets, 'packet')} of ${pluralize(complete + partial + unanswered, 'exchange')} written to ${file.name}`,
     ...(run.isInterrupted ? ['reading was interrupted, so later ones are missing'] : []),
     ...(chosen.needKeyLog ? ['it holds no TLS secrets: a key log is needed to read it'] : []),
   ];

@@ -1,7 +1,7 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { filterWords, type OptionWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
-import { counted } from '../../base/text/quantities.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import { type Message, messageText } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Unread } from '../../contract/unread.ts';
@@ -24,7 +24,7 @@ export function filterText(filter: Filter, run: Run): string {
 
 /** The first line of filtered output. It counts the hidden problems, so that a short result isn't mistaken for a healthy cluster. */
 export function filterHeading(filter: Filter, hiddenProblems: number, run: Run): string {
-  return `Filter: ${filterText(filter, run)}${hiddenProblems === 0 ? '' : ` (leaves out ${counted(hiddenProblems, 'problem')})`}`;
+  return `Filter: ${filterText(filter, run)}${hiddenProblems === 0 ? '' : ` (leaves out ${pluralize(hiddenProblems, 'problem')})`}`;
 }
 
 /** Hints for correcting a filter that matched nothing: the capture's time range, and the most similar names. */

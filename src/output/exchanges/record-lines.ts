@@ -1,4 +1,4 @@
-import { counted } from '../../base/text/quantities.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import type { StructValue } from '../../protocol/decode/values.ts';
 import { INDENT, labelledLines, textLines, type View } from './view.ts';
 
@@ -32,5 +32,5 @@ function contentText(struct: StructValue, member: string, { full }: View): strin
   const isText = struct[`${member}Encoding`] === undefined && !/[^\P{Cc}\t\r\n]/u.test(content);
   const text = isText ? content : bytes.toString('hex').replace(/..(?!$)/g, '$& ');
   const shown = full || text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;
-  return `${shown} (${counted(bytes.length, 'byte')}${isText ? '' : ', in hex'})`.trimStart();
+  return `${shown} (${pluralize(bytes.length, 'byte')}${isText ? '' : ', in hex'})`.trimStart();
 }

@@ -5,7 +5,7 @@ import { isStaticChange } from '../../configs/values.ts';
 import { editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
-import { type Message, messageText, plain } from '../../contract/message.ts';
+import { literal, type Message, messageText } from '../../contract/message.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import { resourceText } from '../../contract/resource-text.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, UnseenRow } from '../../contract/rows.ts';
@@ -302,5 +302,5 @@ function actionText(cause: CauseMembers, config: string, row: HistoryRow): strin
   const { apiName, op, value } = cause;
   if (apiName === 'CreateTopics') return isInitial(row) ? 'created the topic' : 'created the topic again';
   const override = row.effect === 'unknown' ? 'the override, if there was one' : 'the override';
-  return messageText(editMessage({ key: row.key, op, value }, plain(isRemoval(cause) && config === 'it' ? override : config)));
+  return messageText(editMessage({ key: row.key, op, value }, literal(isRemoval(cause) && config === 'it' ? override : config)));
 }

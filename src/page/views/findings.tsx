@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { many } from '../../base/text/quantities.ts';
 import { OTHER_FAILURES } from '../../contract/description.ts';
 import { isSecurityRisk } from '../../contract/findings.ts';
-import { messageText, plain } from '../../contract/message.ts';
+import { literal, messageText } from '../../contract/message.ts';
 import { type OverviewFailure, type OverviewFinding, unlinked } from '../../contract/overview.ts';
 import { routineLine } from '../../contract/routine.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
@@ -31,7 +31,7 @@ export function Findings() {
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
   const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));
   const folded = causes.filter((cause) => !shown.includes(cause));
-  const routineText = messageText(routineLine(routine.map((finding) => plain(finding.routine ?? ''))) ?? []);
+  const routineText = messageText(routineLine(routine.map((finding) => literal(finding.routine ?? ''))) ?? []);
   const isComplete = report.caveats.length === 0 && !report.record.unread.some(hidesTraffic) && !report.findings.some(isCaptureIncomplete);
   return (
     <section id="findings" aria-label="Findings">

@@ -1,4 +1,4 @@
-import { counted } from '../../base/text/quantities.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import type { Side, UnreadReason } from '../../diagnostics.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
@@ -65,7 +65,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     const isAtEdge = from === 0 && length <= this.maxPlausibleBytes && !connection.fromStart;
     this.conversation.report(this.#side, position, {
       code: 'frames-skipped',
-      message: `${counted(length, 'byte')} skipped to find the next frame`,
+      message: `${pluralize(length, 'byte')} skipped to find the next frame`,
       streamOffset: from,
       bytes: length,
       unreadReason: isAtEdge ? 'capture-edge' : unreadReasonOf(lastGapCause),

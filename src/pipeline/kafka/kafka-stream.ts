@@ -1,4 +1,4 @@
-import { counted } from '../../base/text/quantities.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import type { DiagnosticCode, Side } from '../../diagnostics.ts';
 import { SEEK_BYTES } from '../../limits.ts';
 import { assignPosition, noPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
@@ -33,19 +33,22 @@ export interface KafkaCounts extends FrameCounts {
 }
 
 const reports: Record<SegmentAnomaly | GapCause, { code: DiagnosticCode; message: (bytes: number) => string }> = {
-  gap: { code: 'tcp-gap', message: (bytes) => `${counted(bytes, 'byte')} missing` },
-  snaplen: { code: 'tcp-snaplen', message: (bytes) => `${counted(bytes, 'byte')} cut by the snapshot length` },
-  'not-decrypted': { code: 'tls-not-decrypted', message: (bytes) => `${counted(bytes, 'byte')} can't be decrypted with the given secrets` },
+  gap: { code: 'tcp-gap', message: (bytes) => `${pluralize(bytes, 'byte')} missing` },
+  snaplen: { code: 'tcp-snaplen', message: (bytes) => `${pluralize(bytes, 'byte')} cut by the snapshot length` },
+  'not-decrypted': {
+    code: 'tls-not-decrypted',
+    message: (bytes) => `${pluralize(bytes, 'byte')} can't be decrypted with the given secrets`,
+  },
   conflict: { code: 'tcp-conflict', message: () => 'two copies of a segment differ: the first with a valid checksum is used' },
   damaged: { code: 'tcp-checksum', message: () => 'a segment with a wrong checksum is used, since no other copy of it came' },
   'damaged-copy': { code: 'tcp-checksum', message: () => 'a segment with a wrong checksum is not used' },
-  late: { code: 'tcp-dropped', message: (bytes) => `${counted(bytes, 'byte')} came too late to be reassembled` },
-  'missing-beginning': { code: 'tcp-gap', message: (bytes) => `${counted(bytes, 'byte')} missing before the first captured byte` },
+  late: { code: 'tcp-dropped', message: (bytes) => `${pluralize(bytes, 'byte')} came too late to be reassembled` },
+  'missing-beginning': { code: 'tcp-gap', message: (bytes) => `${pluralize(bytes, 'byte')} missing before the first captured byte` },
   'earlier-start': {
     code: 'frames-skipped',
-    message: (bytes) => `${counted(bytes, 'byte')} skipped that precede the other capture's start`,
+    message: (bytes) => `${pluralize(bytes, 'byte')} skipped that precede the other capture's start`,
   },
-  stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${counted(bytes, 'byte')} with an impossible sequence number` },
+  stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${pluralize(bytes, 'byte')} with an impossible sequence number` },
 };
 
 const noRequestFound: ForeignProtocol = { name: 'unknown', detail: 'nothing like a Kafka request was seen' };

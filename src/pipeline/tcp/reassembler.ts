@@ -11,7 +11,7 @@
 // Sequence numbers are compared by their 32-bit difference (`seq.ts`), which is right only within 2 GiB. Stored sequence numbers are
 // therefore moved forward with the stream (`HalfStream.advanceTo`).
 
-import { counted } from '../../base/text/quantities.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import {
   MAX_CONNECTIONS,
@@ -247,7 +247,7 @@ export class Reassembler implements SegmentSink {
   #reportAfterEnd(entry: FlowEntry, { bytes, reason }: BytesAfterEnd, position: PacketPosition, direction: Direction): void {
     this.#diagnostics.report({
       code: 'tcp-dropped',
-      message: `${counted(bytes, 'byte')} came after the connection's end`,
+      message: `${pluralize(bytes, 'byte')} came after the connection's end`,
       ...packetDiagnosticFields(position),
       stream: entry.stream,
       connection: `${entry.endpoint(direction)} → ${entry.endpoint(opposite(direction))}`,

@@ -1,5 +1,5 @@
 import { aclResourceMessage, grantMessage } from '../../../contract/access-words.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { plainName } from '../../../contract/resource-text.ts';
 import {
   type Access,
@@ -31,8 +31,8 @@ export type Refusal = AclDecision & {
   readonly ofOneUser: readonly Acl[];
 };
 
-export const UNKNOWN_USER = plain("the client's login is not in the capture, so its user is unknown");
-const SOME_ACLS = plain('the capture shows only some of the ACLs');
+export const UNKNOWN_USER = literal("the client's login is not in the capture, so its user is unknown");
+const SOME_ACLS = literal('the capture shows only some of the ACLs');
 
 /** Null where the resource's name isn't known. */
 export function refusalOf(model: Model, failure: Failure): Refusal | null {
@@ -65,7 +65,7 @@ export function explainRefusal(model: Model, refusal: Refusal): Explanation {
     const sentences = [
       UNKNOWN_USER,
       message`an ACL ${grantMessage(denial)}, which applies if the client is that user`,
-      also.length > 0 && message`the same is denied to ${say.listed(also)}`,
+      also.length > 0 && message`the same is denied to ${say.list(also)}`,
     ];
     return { acl: denial, sentences };
   }
@@ -97,7 +97,7 @@ function explainNoMatch(model: Model, { outcome, failure: { request }, access, o
   const isComplete = showsAllAclsOn(model, request.server, access);
   const caveat = !isComplete && SOME_ACLS;
   if (ofOneUser.length > 0) {
-    const users = say.listed(ofOneUser.map(({ principal }) => say.principal(principal)));
+    const users = say.list(ofOneUser.map(({ principal }) => say.principal(principal)));
     return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}`, caveat], probableCause: message`the client is another user` };
   }
   const allows = acls.entriesAt({ at: request.sentAt }).filter(({ permission }) => permission === 'ALLOW');
@@ -113,7 +113,7 @@ function explainNoMatch(model: Model, { outcome, failure: { request }, access, o
     sentences: [
       isComplete && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
       acl && message`the most similar ACL ${grantMessage(acl)}`,
-      acl && message`it does not match, because ${say.listed(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
+      acl && message`it does not match, because ${say.list(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
       caveat,
     ],
   };
@@ -126,7 +126,7 @@ function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, o
         ? message`it is for one principal, which the capture does not show to be the client's`
         : message`the client's principal is ${say.principal(principal)}`;
     case 'operation':
-      return message`${plain(acl.operation)} does not include ${plain(operation)}`;
+      return message`${literal(acl.operation)} does not include ${literal(operation)}`;
     case 'host':
       return message`the client connects from ${say.host(host)}`;
     case 'resource':
@@ -151,6 +151,6 @@ export function furtherAclSentence(apiKey: number, { operation, typeName }: Miss
 
 /** `WRITE on topic "orders"`; `WRITE on its topic` if the name isn't known. */
 export function aclMessage(acl: MissingAcl): Message {
-  const resource = acl.name === null ? plain(`its ${plainName(acl.typeName)}`) : aclResourceMessage(acl);
-  return message`${plain(acl.operation)} on ${resource}`;
+  const resource = acl.name === null ? literal(`its ${plainName(acl.typeName)}`) : aclResourceMessage(acl);
+  return message`${literal(acl.operation)} on ${resource}`;
 }

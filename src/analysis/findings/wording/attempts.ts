@@ -1,6 +1,6 @@
 import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { brokersOnHost, type Connection, isProxyHeader, isTls } from '../../entities/connections.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../say.ts';
@@ -8,7 +8,7 @@ import * as say from '../say.ts';
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
 export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
   const hosts = unique(alike, ({ host }) => host).map(say.host);
-  return message`${say.counted(alike.length, 'connection')} from ${say.listed(hosts)} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
+  return message`${say.pluralize(alike.length, 'connection')} from ${say.list(hosts)} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
 }
 
 /** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
@@ -20,7 +20,7 @@ export function brokerHostSentence(model: Model, alike: NonEmpty<Connection>): M
   return say.joined(
     ', and ',
     message`the connections came from the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
-    mayBeController && plain('the destination is not a known broker, so it may be a controller'),
+    mayBeController && literal('the destination is not a known broker, so it may be a controller'),
   );
 }
 
@@ -39,12 +39,12 @@ export function beginningOf(connection: Connection): string {
 
 function outcomeText(alike: NonEmpty<Connection>): Message {
   const [{ outcome }] = alike;
-  if (outcome === 'refused') return plain('refused by the destination');
+  if (outcome === 'refused') return literal('refused by the destination');
   if (outcome === 'unanswered')
-    return message`no answer to ${say.counted(
+    return message`no answer to ${say.pluralize(
       sumOf(alike, ({ attempts }) => attempts),
       'SYN',
     )}`;
   const [verb, , closer] = outcome.split('-');
-  return plain(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`);
+  return literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`);
 }

@@ -16,7 +16,7 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const { topic, smallestBatchBytes: refused } = smallest;
   const [accepted] = (topic?.flows ?? []).flatMap((flow) => flow.largestAccepted ?? []).sort((one, other) => other.bytes - one.bytes);
   const readAlike = accepted !== undefined && messageText(say.bytes(refused)) === messageText(say.bytes(accepted.bytes));
-  const size = (bytes: number) => (readAlike ? say.counted(bytes, 'byte') : say.bytes(bytes));
+  const size = (bytes: number) => (readAlike ? say.pluralize(bytes, 'byte') : say.bytes(bytes));
   const where = topic && unique(refusals, (each) => each.topic).length > 1 ? message`for ${say.topic(topic)}, ` : '';
   const refusal = message`${where}the smallest refused batch had ${size(refused)}`;
   if (accepted === undefined) return refusal;

@@ -2,7 +2,7 @@ import { groupBy, unique } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { actionMessage, isReload, listEditMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted } from '../../../configs/writes.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Batch, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
@@ -23,8 +23,8 @@ export function resourcesMessage(items: readonly WithResource[]): Message {
   if (byType.size > 1) return say.joined(', as well as ', ...Array.from(byType.values(), resourcesMessage));
   const names = unique(items, ({ resource }) => resource.name);
   const type = items[0]?.resource.type ?? TOPIC;
-  if (type === TOPIC) return message`${say.plural(names.length, 'topic')} ${say.listed(names.map((name) => typed('topic', name)))}`;
-  return say.listed(names.map((name) => say.resource(codeName(resourceTypes, type), name)));
+  if (type === TOPIC) return message`${say.plural(names.length, 'topic')} ${say.list(names.map((name) => typed('topic', name)))}`;
+  return say.list(names.map((name) => say.resource(codeName(resourceTypes, type), name)));
 }
 
 /** For titles: `topic "orders"`, `10 topics`. */
@@ -33,17 +33,17 @@ export function resourcesInShort(items: readonly WithResource[]): Message {
   if (names.length === 1) return resourcesMessage(items);
   if (names.includes('')) return resourcesMessage(items.filter(({ resource }) => resource.name === ''));
   const typeName = codeName(resourceTypes, items[0]?.resource.type ?? TOPIC);
-  return say.counted(names.length, /^(TOPIC|BROKER|GROUP)$/.test(typeName) ? typeName.toLowerCase() : 'resource');
+  return say.pluralize(names.length, /^(TOPIC|BROKER|GROUP)$/.test(typeName) ? typeName.toLowerCase() : 'resource');
 }
 
 export function keysMessage(items: readonly WithKey[]): Message {
-  return say.listed(unique(items, ({ key }) => key).map(say.configKey));
+  return say.list(unique(items, ({ key }) => key).map(say.configKey));
 }
 
 /** For titles: `retention.ms`, `3 configs`. */
 export function keysInShort(items: readonly WithKey[]): Message {
   const { length } = unique(items, ({ key }) => key);
-  return length === 1 ? keysMessage(items) : say.counted(length, 'config');
+  return length === 1 ? keysMessage(items) : say.pluralize(length, 'config');
 }
 
 /** `retention.ms and segment.ms of topic "orders"` */
@@ -58,13 +58,13 @@ export function configsInShort(changes: readonly ConfigChange[]): Message {
 
 /** The subject of a sentence about a change. It ends in "may have" if no response confirms the request. */
 export function authorMessage({ by }: ConfigChange): Message {
-  if (by === null) return plain('somebody whose request was not seen');
+  if (by === null) return literal('somebody whose request was not seen');
   return message`${say.actor(by)}${isAccepted(by) ? '' : ' may have'}`;
 }
 
 /** The sentence that explains the "may have" of {@link authorMessage}. */
 export function unconfirmedSentence({ by }: ConfigChange): Message | null {
-  return by === null || isAccepted(by) ? null : plain('no response confirms the request');
+  return by === null || isAccepted(by) ? null : literal('no response confirms the request');
 }
 
 /** "Changed" if the old values are known to have been different, otherwise "set". */
@@ -85,15 +85,15 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
   const did = (keys: Message) => message`${authorMessage(first)} ${verb} ${keys} of ${resourcesMessage(changes)}`;
   const detail = (some: readonly ConfigChange[]) => {
     const each = some.map((change) => {
-      const values = change.isSecret && change.to.isSet !== false ? plain(' to a secret value') : valuesMessage(change);
+      const values = change.isSecret && change.to.isSet !== false ? literal(' to a secret value') : valuesMessage(change);
       return message`${say.configKey(change.key)}${values}`;
     });
-    return message`${verb === 'cut' ? verb : verbOf(some)} ${say.listed(each)}`;
+    return message`${verb === 'cut' ? verb : verbOf(some)} ${say.list(each)}`;
   };
   const unconfirmed = unconfirmedSentence(first);
   const listEdit = (parts ?? [first]).map(listEditMessage).find(Boolean);
   if (parts === null) {
-    const count = say.counted(changes.length, verb === 'set' ? 'write' : 'change');
+    const count = say.pluralize(changes.length, verb === 'set' ? 'write' : 'change');
     return [
       message`${did(keysMessage(changes))}, in ${count}`,
       !first.isSecret && message`the first one ${detail([first])}`,
@@ -119,20 +119,20 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
 
 /** `used AlterConfigs on topic "orders", and named only retention.ms` */
 export function replacementAction(items: readonly WithResource[], named: ConfigWrite['edits']): Message {
-  const keys = named.length === 0 ? plain('no configs') : message`only ${keysMessage(named)}`;
+  const keys = named.length === 0 ? literal('no configs') : message`only ${keysMessage(named)}`;
   return message`sent AlterConfigs for ${resourcesMessage(items)} with ${keys}`;
 }
 
 /** `this has no effect on broker 1, whose own max.connections of 500 overrides the default` */
 export function overriddenSentence(overrides: readonly Override[]): Message {
-  const values = say.listed(unique(overrides, ({ value }) => value).map((value) => valueMessage(overrides[0]?.key ?? '', value)));
+  const values = say.list(unique(overrides, ({ value }) => value).map((value) => valueMessage(overrides[0]?.key ?? '', value)));
   return message`this has no effect on ${resourcesMessage(overrides)}, whose own ${keysMessage(overrides)} of ${values} overrides the default`;
 }
 
 /** Says why the values that changes set may not count: one sentence for each reason. */
 export function caveatSentences(changes: readonly ConfigChange[], model: Model): Message[] {
   return Array.from(groupBy(changes, (change) => caveatOfChange(change, model))).flatMap(([caveat, some]) =>
-    caveat === null ? [] : [message`note on ${keysMessage(some)}: ${plain(caveat)}`],
+    caveat === null ? [] : [message`note on ${keysMessage(some)}: ${literal(caveat)}`],
   );
 }
 

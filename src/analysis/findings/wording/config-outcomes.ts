@@ -2,7 +2,7 @@ import { groupByFields, unique } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -84,7 +84,7 @@ function valuesAtEnd(model: Model, outcomes: readonly Outcome[]): Message {
     const [{ change, last }] = outcomes as [Outcome];
     const isLater = outcomes.length === 1 && last !== change && last !== change.next && outcomes[0]?.byBroker.length === 0;
     const since = isLater ? message`, as set ${say.duration(elapsed(change.at, last.at))} after the first change` : '';
-    return message`at the end of the capture, ${say.listed(values)}${since}`;
+    return message`at the end of the capture, ${say.list(values)}${since}`;
   }
   const [kept, restored] = [outcomes.filter(isUnchanged).length, outcomes.filter(({ isRestored }) => isRestored).length];
   const others = outcomes.length - kept - restored;
@@ -93,14 +93,14 @@ function valuesAtEnd(model: Model, outcomes: readonly Outcome[]): Message {
     [restored, 'the old value again'],
     [others, 'another value'],
   ] as const;
-  const clauses = counts.flatMap(([count, value]) => (count === 0 ? [] : [message`${say.counted(count, 'config')} had ${value}`]));
-  return message`at the end of the capture, ${say.listed(clauses)}`;
+  const clauses = counts.flatMap(([count, value]) => (count === 0 ? [] : [message`${say.pluralize(count, 'config')} had ${value}`]));
+  return message`at the end of the capture, ${say.list(clauses)}`;
 }
 
 /** A sentence on the time after the last of some changes. It claims no more, because a request outside the capture may have undone them. */
 export function noFurtherChange({ capture }: Model, changes: readonly PacketPosition[]): Message {
   const millis = elapsed(spanOf(changes).last, capture.end);
-  const rest = millis < 1000 ? plain('less than 1 s') : say.duration(millis);
+  const rest = millis < 1000 ? literal('less than 1 s') : say.duration(millis);
   return message`no further change was seen before the capture ended${Number.isNaN(millis) ? '' : message` ${rest} later`}`;
 }
 
@@ -110,12 +110,12 @@ function isUnchanged({ change, last, end, byBroker }: Outcome): boolean {
 
 function endMessage({ last, end, byBroker }: Outcome): Message {
   const perValue = groupByFields(byBroker, ([, value]) => value).map((same) => {
-    const brokers = message`${say.plural(same.length, 'broker')} ${say.listed(same.map(([nodeId]) => say.node(nodeId)))}`;
+    const brokers = message`${say.plural(same.length, 'broker')} ${say.list(same.map(([nodeId]) => say.node(nodeId)))}`;
     return message`${valueMessage(last.key, same[0][1])} on ${brokers}`;
   });
-  if (perValue.length > 0) return say.joined(', but ', perValue[0], say.listed(perValue.slice(1)));
+  if (perValue.length > 0) return say.joined(', but ', perValue[0], say.list(perValue.slice(1)));
   if (end.value !== null && !last.isSecret) return valueMessage(last.key, end.value);
-  return end.isSet === false ? fallbackMessage(last.resource, end) : plain(last.isSecret ? 'a secret' : 'the result of that edit');
+  return end.isSet === false ? fallbackMessage(last.resource, end) : literal(last.isSecret ? 'a secret' : 'the result of that edit');
 }
 
 function deletionSentence(outcomes: readonly Outcome[]): Message | null {

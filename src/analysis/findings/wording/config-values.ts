@@ -4,7 +4,7 @@ import { MAX_LAG_MILLIS } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
-import { type Message, message, messageText, plain } from '../../../contract/message.ts';
+import { literal, type Message, message, messageText } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey, configKeys, isClientKey } from '../../../protocol/schema/config-keys.ts';
@@ -31,7 +31,7 @@ export function sourcedMessage(
   remark: Message | null = null,
 ): Message {
   const origin = sourceText(source ? codeName(configSources, source) : null, isDefaultConfig(type, { key, value, source }));
-  return message`${valueMessage(key, value ?? '')} (${say.joined(', ', plain(origin), remark)})`;
+  return message`${valueMessage(key, value ?? '')} (${say.joined(', ', literal(origin), remark)})`;
 }
 
 /** Returns the finding with added sentences on the value and source of each config in its `showValuesOf` that the capture has. */

@@ -1,5 +1,5 @@
 import { nearest } from '../../../base/text/nearest.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf, DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
 import { configKey, configKeys, misplacedText } from '../../../protocol/schema/config-keys.ts';
@@ -125,7 +125,7 @@ function coordinatorHint(model: Model, failure: Failure): Hint | null {
     probableCause:
       hasTooFewBrokers &&
       !exists &&
-      message`that topic cannot be created, because ${say.configKey(key)} exceeds the ${say.counted(brokers, 'broker')} in Metadata`,
+      message`that topic cannot be created, because ${say.configKey(key)} exceeds the ${say.pluralize(brokers, 'broker')} in Metadata`,
     configKeys: [key],
   };
 }
@@ -170,8 +170,8 @@ function wrongBrokerHint({ nodeId }: Broker, server: Server, wanted: string): Hi
   if (!/^\d+$/.test(wanted) || wanted === String(nodeId)) return null;
   const asked = nodeId === null ? say.server(server) : say.node(nodeId);
   return {
-    sentence: message`the request went to broker ${asked}, but only broker ${plain(wanted)} itself can describe its configs`,
-    ofRefusalRow: message`asked of broker ${asked}: a broker tells of its own configs alone, so that ${plain(wanted)} must be asked itself`,
+    sentence: message`the request went to broker ${asked}, but only broker ${literal(wanted)} itself can describe its configs`,
+    ofRefusalRow: message`asked of broker ${asked}: a broker tells of its own configs alone, so that ${literal(wanted)} must be asked itself`,
   };
 }
 
@@ -182,10 +182,10 @@ function keyHint(errorMessage: string | null): Hint | null {
   const key = UNKNOWN_KEY.exec(errorMessage ?? '')?.[1];
   if (key === undefined) return null;
   const [known, misplaced] = [configKey(TOPIC, key), misplacedText(TOPIC, key)];
-  if (known && known.until !== NEWEST_RELEASE) return { sentence: plain(`the key was removed after Kafka ${known.until}`) };
+  if (known && known.until !== NEWEST_RELEASE) return { sentence: literal(`the key was removed after Kafka ${known.until}`) };
   const since = (known?.earlier.at(-1) ?? known)?.since;
-  if (since) return since === OLDEST_RELEASE ? null : { sentence: plain(`the key needs Kafka ${since}`) };
-  if (misplaced) return { sentence: plain(`that is ${misplaced}`) };
+  if (since) return since === OLDEST_RELEASE ? null : { sentence: literal(`the key needs Kafka ${since}`) };
+  if (misplaced) return { sentence: literal(`that is ${misplaced}`) };
   const topicKeys = [...configKeys().keys()].filter((name) => configKey(TOPIC, name));
   const meant = nearest(key, topicKeys);
   return meant === null ? null : { sentence: message`the most similar key is ${say.configKey(meant)}`, configKeys: [meant] };

@@ -7,7 +7,7 @@ import {
   quotaMessage,
   quotaValueMessage,
 } from '../../../contract/access-words.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -100,7 +100,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
   if (outcomes.some(({ target }) => target !== first.target))
     return message`${replaced} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
   const { end } = first;
-  const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : plain('not set');
+  const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : literal('not set');
   const state = typeof end === 'boolean' ? message`the ACL ${end ? 'existed' : 'did not exist'}` : message`the quota was ${quota}`;
   if (replacement === undefined) return message`at the end of the capture, ${state}`;
   const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.request.sentAt, replacement.first))}`;
@@ -112,8 +112,8 @@ function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Mess
   const moved = partitions === 1 ? message`the offset moved from ${from} to ${to}` : message`that applied to ${partitions} partitions`;
   const effect = say.joined(
     ' and ',
-    forward > 0 && message`skips up to ${say.counted(forward, 'record')}`,
-    back > 0 && message`reads up to ${say.counted(back, 'record')} again`,
+    forward > 0 && message`skips up to ${say.pluralize(forward, 'record')}`,
+    back > 0 && message`reads up to ${say.pluralize(back, 'record')} again`,
   );
   if (effect.length > 0) return message`${moved}, so the group ${effect}`;
   return partitions === 1 ? message`the offset stayed at ${to}` : message`the offsets of ${partitions} partitions stayed as they were`;
@@ -171,7 +171,7 @@ function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; reado
       const title =
         alike.length > 1
           ? message`client quotas were changed ${say.times(alike.length)}`
-          : message`quota ${plain(key)} was ${verb} for ${quotaEntityMessage(entity.slice(0, 2))}`;
+          : message`quota ${literal(key)} was ${verb} for ${quotaEntityMessage(entity.slice(0, 2))}`;
       return phrases(
         title,
         message`${verb} ${quotaMessage(action)}${value === null ? '' : message` to ${quotaValueMessage({ key, value })}`}`,
@@ -179,7 +179,10 @@ function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; reado
     }
     default: {
       const verb = action.kind === 'credential-set' ? 'set' : 'deleted';
-      return phrases(message`the password of ${brief} was ${verb}`, message`${verb} the ${plain(action.mechanism)} password of ${listed}`);
+      return phrases(
+        message`the password of ${brief} was ${verb}`,
+        message`${verb} the ${literal(action.mechanism)} password of ${listed}`,
+      );
     }
   }
 }

@@ -14,8 +14,8 @@ export function alikeIncreases(increases: readonly PartitionIncrease[]): NonEmpt
 /** `topic "orders" went from 3 to 4 partitions` */
 export function increaseMessage(alike: NonEmpty<PartitionIncrease>): Message {
   const [{ topic, from, to }] = alike;
-  const topics = alike.length === 1 ? say.topic(topic) : say.counted(alike.length, 'topic');
-  return message`${topics} went from ${say.number(from.count)} to ${say.counted(to.count, 'partition')}`;
+  const topics = alike.length === 1 ? say.topic(topic) : say.pluralize(alike.length, 'topic');
+  return message`${topics} went from ${say.number(from.count)} to ${say.pluralize(to.count, 'partition')}`;
 }
 
 /** What the capture shows of how the count changed. */

@@ -10,7 +10,7 @@ export interface PartitionOffset {
 
 /** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
 export function offsetsInPartitions(all: readonly PartitionOffset[]): Message {
-  return say.listed(
+  return say.list(
     groupByFields(all, ({ partition }) => partition.topic).map(
       (same) => message`${inOneTopic(same)}${likelyName(same[0].partition.topic)}`,
     ),
@@ -27,5 +27,5 @@ function inOneTopic(all: readonly [PartitionOffset, ...PartitionOffset[]]): Mess
   if (unique(all, (each) => each.offset).length === 1)
     return message`offset ${offset} in ${say.partitions(all.map((each) => each.partition))}`;
   const sorted = all.toSorted((one, other) => one.partition.index - other.partition.index);
-  return message`${say.listed(sorted.map((each) => message`offset ${each.offset} in partition ${each.partition.index}`))} of ${say.topic(partition.topic)}`;
+  return message`${say.list(sorted.map((each) => message`offset ${each.offset} in partition ${each.partition.index}`))} of ${say.topic(partition.topic)}`;
 }

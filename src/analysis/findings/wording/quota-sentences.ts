@@ -1,6 +1,6 @@
 import { unique } from '../../../base/collections.ts';
 import { quotaEntityMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import { type Quota, type QuotaClient, type QuotaEntity, quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
@@ -24,7 +24,7 @@ interface Explanation extends Pick<Finding, 'probableCause'> {
   readonly quotas: readonly Quota[];
 }
 
-const SOME_QUOTAS = plain('the capture shows only some of the quotas');
+const SOME_QUOTAS = literal('the capture shows only some of the quotas');
 
 /** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
 export function explainThrottle(model: Model, failure: Failure): Explanation {
@@ -43,7 +43,7 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
       overridden &&
         message`it takes precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which has no effect on this client`,
       alternative && message`${quotaMessage(alternative)} also applies, and is ${quotaValueMessage(alternative)}`,
-      sentFarLessThan(model, quota, failure) && message`in the capture, the client sent far less than its ${plain(quota.key)}`,
+      sentFarLessThan(model, quota, failure) && message`in the capture, the client sent far less than its ${literal(quota.key)}`,
       !isCertain && SOME_QUOTAS,
     ],
     quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
@@ -59,7 +59,7 @@ function explainUnknownUser(model: Model, { request }: Failure, possible: readon
       UNKNOWN_USER,
       message`${quotaMessage(first)} is ${quotaValueMessage(first)}, and applies if the client is that user`,
       others.length > 0 &&
-        message`there are also quotas for ${say.plural(others.length, 'user')} ${say.listed(others.map((name) => typed('user', name ?? '')))}`,
+        message`there are also quotas for ${say.plural(others.length, 'user')} ${say.list(others.map((name) => typed('user', name ?? '')))}`,
       fallback && message`for a user without such a quota, ${quotaMessage(fallback)} applies, which is ${quotaValueMessage(fallback)}`,
       !showsAllQuotasBefore(model, request, (fallback ?? first).key, fallback) && SOME_QUOTAS,
     ],
@@ -85,7 +85,7 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
       isCertain
         ? message`none of the cluster's quotas applies to the client`
         : message`${SOME_QUOTAS}, and none that is known to apply to the client`,
-      nearest && message`the most similar one is ${quotaMessage(nearest)}, but ${say.listed(reasonsOf(nearest))}`,
+      nearest && message`the most similar one is ${quotaMessage(nearest)}, but ${say.list(reasonsOf(nearest))}`,
     ],
     probableCause: isCertain && message`the limit comes from a quota plugin, such as that of a managed service`,
     quotas: nearest ? [nearest] : [],

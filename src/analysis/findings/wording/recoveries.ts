@@ -2,7 +2,7 @@
 // same broker succeeded.
 
 import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -38,7 +38,8 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const relapseMillis = maxOf(series, longestRelapse);
   if (relapseMillis > 0 && elapsed(last, end) < QUIET_FACTOR * relapseMillis)
     return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(model, last, end)}`;
-  if (latest.some(({ code }) => contentErrors.has(code))) return plain('other requests were accepted, but their content may have differed');
+  if (latest.some(({ code }) => contentErrors.has(code)))
+    return literal('other requests were accepted, but their content may have differed');
   const otherBrokers = latest.flatMap((failure) => {
     const broker = failure.comparableSuccess && brokerAt(model, failure.comparableSuccess.server);
     // The large batch that was accepted after a size error may be for any partition, so it needn't go to the broker that refused last.
@@ -53,12 +54,12 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
 
 /** Like {@link successSentence}, but also says what is known of errors that no success followed. */
 export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: Instant | null): Message | null {
-  if (failures.every(({ isResent }) => isResent)) return plain('the producer sent the records again in smaller batches');
+  if (failures.every(({ isResent }) => isResent)) return literal('the producer sent the records again in smaller batches');
   const series = seriesOf(failures);
   const latest = series.map(latestOf);
   const unrecovered = latest.filter(({ recovered }) => recovered === null);
   if (unrecovered.length === 0) return successSentence(model, failures, end);
-  if (unrecovered.length < latest.length) return plain('only some of these requests are known to have succeeded later');
+  if (unrecovered.length < latest.length) return literal('only some of these requests are known to have succeeded later');
   const { last } = spanOf(failures);
   // Admin requests aren't repeated until they succeed.
   const isRetried = dataPathApis.has(failures[0].request.apiKey);
@@ -72,7 +73,7 @@ export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: 
       ? message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`
       : message`the error was still there at the last attempt, ${when}`;
   }
-  return isRetried && !needsRejoin ? plain('the capture does not show whether a later retry succeeded') : null;
+  return isRetried && !needsRejoin ? literal('the capture does not show whether a later retry succeeded') : null;
 }
 
 /** An earlier episode of the same error may have no recovery of its own. */

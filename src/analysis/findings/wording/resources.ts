@@ -14,7 +14,7 @@ export function resourcesOf(all: readonly AnyResource[]) {
   return {
     count: each.length,
     /** `topics "a", "b", "c" and 7 more` */
-    listed: topics.length === each.length ? say.topics(topics) : say.listed(each),
+    listed: topics.length === each.length ? say.topics(topics) : say.list(each),
     /** For titles: `topic "a" and 9 other topics`. */
     brief: say.firstAndCount(each[0] ?? [], each.length, noun),
     about: { topics, groups, resources },

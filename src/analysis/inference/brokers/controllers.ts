@@ -2,13 +2,13 @@ import { countWhile } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from '../../entities/brokers.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Outage } from './outages.ts';
 
 /** A quorum elects a leader within seconds (`controller.quorum.fetch.timeout.ms`). A later change may have another reason. */
 const FAILOVER_MILLIS = 60_000;
 
-const activations = derived(({ servers }) => servers.activations.all().sort((one, other) => compareTimes(one.at, other.at)));
+const activations = memoized(({ servers }) => servers.activations.all().sort((one, other) => compareTimes(one.at, other.at)));
 
 /** If an outage was that of the active controller: the controller that took over, and when it first accepted a heartbeat. */
 export function successorOf(model: Model, { servers, seenAt, first }: Outage): { node: Broker; at: PacketPosition } | undefined {

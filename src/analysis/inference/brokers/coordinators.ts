@@ -5,7 +5,7 @@ import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { PartitionState } from '../../model/topics.ts';
 import { leaderMoves, offlineFromTheStart } from './leader-moves.ts';
 
@@ -34,7 +34,7 @@ export function partitionFor(id: string, partitions: number): number {
 }
 
 /** When each partition had no leader. `from` is null if no leader was seen before. */
-const offlinePeriods = derived((model) => {
+const offlinePeriods = memoized((model) => {
   const fromTheStart = offlineFromTheStart(model).map(({ partition, state, back }) => ({ partition, state, from: null, back }));
   const later = leaderMoves(model).flatMap(({ partition, to, back }) =>
     to.leader < 0 ? { partition, state: to, from: to.since, back } : [],

@@ -4,7 +4,7 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, leastElapsed, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
 import { wouldShow, wouldShowClosing, wouldShowResponse } from '../coverage.ts';
 import { isrExits } from './isr.ts';
@@ -20,7 +20,7 @@ export interface Freeze extends Silence {
 }
 
 /** The waits, except those whose end (a response or a close) the capture may have missed. */
-export const coveredWaits = derived((model) =>
+export const coveredWaits = memoized((model) =>
   waits(model).filter(
     ({ outcome, request, until }) => outcome === 'late' || (wouldShowClosing(model) && wouldShowResponse(model, request, until)),
   ),
@@ -61,7 +61,7 @@ export function* freezes(model: Model): Generator<Freeze> {
   }
 }
 
-const movesByOldLeader = derived((model) => groupBy(leaderMoves(model), ({ oldLeader }) => oldLeader));
+const movesByOldLeader = memoized((model) => groupBy(leaderMoves(model), ({ oldLeader }) => oldLeader));
 
 /**
  * Whether a broker lost a leadership or left an ISR well into a silence, as it does when its heartbeats stop. That confirms what a single

@@ -9,7 +9,7 @@ import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerCount, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import { knownPartitions, partitionHistories } from '../../entities/replicas.ts';
 import { flowsByClient, type Partition, type Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { ListedState, PartitionState } from '../../model/topics.ts';
 import { type Interval, Intervals, interval } from '../intervals.ts';
 
@@ -29,7 +29,7 @@ export interface OutOfSyncPeriod {
   back: PacketPosition | null;
 }
 
-export const outOfSyncPeriods = derived((model): OutOfSyncPeriod[] =>
+export const outOfSyncPeriods = memoized((model): OutOfSyncPeriod[] =>
   Array.from(partitionHistories(model), ({ partition, states, leaders }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
     const periods = [...nodeIds].flatMap((nodeId) => periodsOf(model, nodeId, partition, states));
@@ -80,7 +80,7 @@ function isNew(model: Model, nodeId: number, partition: Partition, states: reado
   return staysReplica && (states[0] ?? first).isr.length >= (replicaCounts(model, partition.topic)?.least ?? Number.POSITIVE_INFINITY);
 }
 
-const knownCounts = derived(() => new Map<Topic, { readonly least: number; readonly most: number } | null>());
+const knownCounts = memoized(() => new Map<Topic, { readonly least: number; readonly most: number } | null>());
 
 /** The range of the number of replicas over a topic's partitions; null if the capture lists none. */
 function replicaCounts(model: Model, topic: Topic) {
@@ -92,7 +92,7 @@ function replicaCounts(model: Model, topic: Topic) {
   });
 }
 
-const followedProducers = derived(() => new Map<Client, boolean | null>());
+const followedProducers = memoized(() => new Map<Client, boolean | null>());
 
 /** Whether the partitions to which a request writes have followers; null if the capture doesn't show that. */
 export function hasFollowers(model: Model, { apiKey, client }: RequestInfo): boolean | null {
@@ -121,7 +121,7 @@ function isRemoved(nodeId: number, states: readonly PartitionState[], index: num
   return false;
 }
 
-const byBeginning = derived((model) => new Intervals(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
+const byBeginning = memoized((model) => new Intervals(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
 
 /** The out-of-sync periods in a server's cluster that were first seen within `span`. */
 export function outOfSyncPeriodsWithin(model: Model, server: Server, span: Interval): OutOfSyncPeriod[] {
@@ -137,10 +137,10 @@ export function isrExits(model: Model, server: Server, first: Instant, last: Ins
   return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
 }
 
-const periodsByBroker = derived((model) => groupBy(outOfSyncPeriods(model), ({ broker }) => broker));
+const periodsByBroker = memoized((model) => groupBy(outOfSyncPeriods(model), ({ broker }) => broker));
 
 /** The number of listed partitions of which each broker holds a replica. */
-const replicasHeld = derived((model) => {
+const replicasHeld = memoized((model) => {
   const counts = new Map<Broker, number>();
   for (const { topic, index } of knownPartitions(model, 'all')) {
     const state = topic.stateOf(index);

@@ -7,7 +7,7 @@ import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { type AnnouncementKind, SILENCE_MILLIS } from '../../model/servers.ts';
 import type { PartitionState } from '../../model/topics.ts';
@@ -77,7 +77,7 @@ interface Sign extends Outage {
 }
 
 /** All outages, sorted by time. */
-export const outages = derived((model): Outage[] => {
+export const outages = memoized((model): Outage[] => {
   const all = merged(model, signs(model));
   const ofListeners = byTime(all);
   for (const outage of all) outage.nodeId ??= inferNodeId(model, outage, ofListeners);
@@ -108,7 +108,7 @@ function returnToIsr(model: Model, { nodeId, seenAt, first, stops }: Outage): Pa
   return returns.length === 0 ? null : spanOf(returns).first;
 }
 
-const outagesByTime = derived((model) => byTime(outages(model)));
+const outagesByTime = memoized((model) => byTime(outages(model)));
 
 function byTime(all: readonly Outage[]): Intervals<Outage> {
   return new Intervals(all, ({ first, back }) => interval(first, back, EARLY_MILLIS));
@@ -189,7 +189,7 @@ function join(outage: Outage, sign: Sign): void {
     outage.first = lastResponse;
 }
 
-const followerSilences = derived(
+const followerSilences = memoized(
   ({ servers }) => new Intervals(servers.followerSilences(), ({ lastFetch: { answeredAt } }) => interval(answeredAt, answeredAt)),
 );
 
@@ -380,7 +380,7 @@ function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, m
   return !hadLeftIsr && hasFollowers(model, request) !== false;
 }
 
-const isrExits = derived(() => new Map<Outage, PacketPosition | null>());
+const isrExits = memoized(() => new Map<Outage, PacketPosition | null>());
 
 /** When the broker of an outage was first seen outside the ISR. From then on no write waits for it. */
 function isrExitOf(model: Model, outage: Outage): PacketPosition | null {
@@ -393,7 +393,7 @@ export function mayHost({ nodeId }: Outage, { replicas }: Topic): boolean {
 }
 
 /** The proven waits, grouped by the outage that explains them or, if there is none, by their server. */
-export const waitsByCause = derived((model) => {
+export const waitsByCause = memoized((model) => {
   const outageOf = (wait: Wait) => outageDelaying(model, outagesByTime(model), wait);
   const isConfirmed = (wait: Wait) => (wait.outcome === 'late' ? outageOf(wait) !== undefined : outageOf(wait)?.kind === 'unresponsive');
   const proven = coveredWaits(model).filter((wait) => isCertain(model, wait) || isConfirmed(wait));
@@ -401,7 +401,7 @@ export const waitsByCause = derived((model) => {
 });
 
 /** The connections that outages closed or refused. */
-export const outageConnections = derived(
+export const outageConnections = memoized(
   (model) =>
     new Set(outages(model).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]))),
 );

@@ -1,7 +1,7 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
-import { derived } from '../../model/model.ts';
+import { memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { faultBehind, runsOf } from '../network/path-faults.ts';
 import { stalls } from '../network/paths.ts';
@@ -16,7 +16,7 @@ const MIN_RESPONSES = 10;
 /**
  * Groups of stalls at addresses whose Kafka traffic can't be decoded, and that sent nothing to any client while several connections waited.
  */
-export const serverSilences = derived((model): NonEmpty<Stall>[] => {
+export const serverSilences = memoized((model): NonEmpty<Stall>[] => {
   // If the snapshot length truncated a request, we don't know how long it allows the broker to wait.
   const isTruncated = model.capture.record?.lost['tcp-snaplen'] !== undefined;
   const isKnownOutage = ({ server, last }: Stall) =>

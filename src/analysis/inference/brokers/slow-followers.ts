@@ -5,7 +5,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import { type ReplicationLink, SLOW_FOLLOWER_MILLIS, type SlowPeriod } from '../../model/confirmations.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { type Path, pathKey, paths, pathsTo } from '../network/paths.ts';
 import type { Wait } from './waits.ts';
@@ -36,7 +36,7 @@ export interface SlowFollower extends FollowerPace, Span {
   readonly others: readonly FollowerPace[];
 }
 
-export const slowFollowers = derived((model): SlowFollower[] => {
+export const slowFollowers = memoized((model): SlowFollower[] => {
   const periods = model.confirmations.slowPeriods.all();
   const byTime = new Intervals(periods, ({ first, last }) => interval(first, last));
   const links = groupBy(model.confirmations.links.values(), ({ request }) => request.server);
@@ -90,7 +90,7 @@ export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
   return (path?.rttMillis ?? 0) >= delayMillis / 2;
 }
 
-const slowByTime = derived((model) => new Intervals(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)));
+const slowByTime = memoized((model) => new Intervals(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)));
 
 /**
  * Groups the waits at one server by the slow follower that explains them, or by null. A follower explains the waits for the ISR during its

@@ -7,7 +7,7 @@ import type { Server } from '../../../request/server.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { type Connection, connectionOf, isForKafka, tcpConnections } from '../../entities/connections.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
 import { lacksPackets, wouldShow } from '../coverage.ts';
 import { interval } from '../intervals.ts';
@@ -55,7 +55,7 @@ export interface Stop extends Closure {
 }
 
 /** All stops of all listeners. A server that rejects one client or closes idle connections keeps serving others, so that is not a stop. */
-export const stops = derived((model): Stop[] => {
+export const stops = memoized((model): Stop[] => {
   // A connection that is not accepted has no TLS server name, so it counts for every name of its address.
   const notAccepted = groupBy(
     tcpConnections(model).filter((each) => each.server.isShared && isNotAccepted(each)),
@@ -95,7 +95,7 @@ function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
   return Boolean(silence?.from) && elapsed(at, silence?.to ?? model.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
 }
 
-const history = derived((model) => ({
+const history = memoized((model) => ({
   unanswered: groupBy(
     model.connections.unanswered.all().flatMap(({ request, isEndedByClose }) => (isEndedByClose ? request : [])),
     (request) => connectionOf(model, request),

@@ -9,7 +9,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { LateResponse } from '../../model/connections.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { pendingUntil } from '../interruptions.ts';
 import { faultBehind, type PathFault } from '../network/path-faults.ts';
 
@@ -20,9 +20,9 @@ export interface Wait extends Omit<LateResponse, 'until'> {
   readonly until: Instant | null;
 }
 
-const everyWait = derived(allWaits);
+const everyWait = memoized(allWaits);
 
-const byFault = derived((model) => groupBy(everyWait(model), ({ request, until, millis }) => faultBehind(model, request, until, millis)));
+const byFault = memoized((model) => groupBy(everyWait(model), ({ request, until, millis }) => faultBehind(model, request, until, millis)));
 
 /** The waits for which the broker is responsible, because no network fault explains them. Sorted by start time. */
 export function waits(model: Model): Wait[] {
@@ -35,11 +35,11 @@ export function waitsByFault(model: Model): [PathFault, NonEmpty<Wait>][] {
 }
 
 /** The requests in flight that had waited so long at the end that a client may time out. Tables count them as unanswered. */
-export const requestsOverdue = derived((model) =>
+export const requestsOverdue = memoized((model) =>
   everyWait(model).flatMap(({ request, outcome, millis }) => (outcome === 'overdue' && millis >= TIMEOUT_MILLIS ? request : [])),
 );
 
-const overdueByEndpoint = derived((model) => groupBy(requestsOverdue(model), ({ endpoint }) => endpoint));
+const overdueByEndpoint = memoized((model) => groupBy(requestsOverdue(model), ({ endpoint }) => endpoint));
 
 export function isOverdue(model: Model, { endpoint, sentAt }: RequestInfo): boolean {
   return (overdueByEndpoint(model).get(endpoint) ?? []).some((each) => isSamePacket(each.sentAt, sentAt));
@@ -70,7 +70,7 @@ function allWaits(model: Model): Wait[] {
   return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
 }
 
-const throttles = derived((model) =>
+const throttles = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ code }) => code === THROTTLED),
     ({ request }) => request.client,

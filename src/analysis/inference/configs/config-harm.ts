@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { type ConfigChange, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { countUntil, isAccepted, isCreation } from '../../../configs/writes.ts';
-import { type Message, plain } from '../../../contract/message.ts';
+import { literal, type Message } from '../../../contract/message.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { canonical, isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -11,12 +11,12 @@ import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { positionsOf } from '../../entities/positions.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { blamedChanges, fixingChanges } from '../requests/blame.ts';
 import type { Changes } from './batches.ts';
 
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
-export const alterations = derived((model) =>
+export const alterations = memoized((model) =>
   model.configs.changes().filter((change) => {
     const { by, op, effect, inherited, from, to, at } = change;
     if (op === 'CREATE' || !mayHaveEffect(change) || inherited.length > 0) return false;
@@ -54,7 +54,7 @@ function topicKey({ resource, key }: ConfigChange): string | null {
 /** Twice the default of `log.retention.check.interval.ms`. */
 export const DELETION_MILLIS = 600_000;
 
-const resetsByTopic = derived((model) =>
+const resetsByTopic = memoized((model) =>
   groupBy(
     positionsOf(model).filter(({ reset }) => reset !== null),
     ({ topic }) => topic.likely,
@@ -109,7 +109,7 @@ export interface Risk {
   readonly consequence: Message;
 }
 
-const risk = (title: string, consequence: string): Risk => ({ title: plain(title), consequence: plain(consequence) });
+const risk = (title: string, consequence: string): Risk => ({ title: literal(title), consequence: literal(consequence) });
 
 const FEWER_COPIES = risk(
   'the minimum number of in-sync replicas was lowered',
@@ -158,7 +158,7 @@ export function isHarmful(change: ConfigChange, model: Model): boolean {
 const MIN_CONFLICTING_CHANGES = 4;
 
 /** Series of changes in which two clients alternate, and at least one of them restores its own value. A new topic ends a series. */
-export const conflictingWrites = derived((model): Changes[] => {
+export const conflictingWrites = memoized((model): Changes[] => {
   const found: Changes[] = [];
   const visited = new Set<ConfigChange>();
   const senderOf = (change: ConfigChange | undefined) => change?.by && `${change.by.client.serial} ${change.by.principal}`;

@@ -13,7 +13,7 @@ import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { isOneCluster } from '../../entities/brokers.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
 /** What became of a config after a change. */
 export interface Outcome {
@@ -31,14 +31,14 @@ export interface Outcome {
 }
 
 /** The last change of each config, by each of its earlier changes. */
-const lastChanges = derived(({ configs }) => {
+const lastChanges = memoized(({ configs }) => {
   const found = new Map<ConfigChange, ConfigChange>();
   for (const change of configs.changes().toReversed()) if (change.next !== null) found.set(change, found.get(change.next) ?? change.next);
   return found;
 });
 
 /** When each topic was deleted, as a request or the metadata log shows. */
-const topicDeletions = derived((model) => {
+const topicDeletions = memoized((model) => {
   const times = new Map<Topic, PacketPosition[]>();
   for (const configured of model.configs.inEachCluster(TOPIC)) {
     const deletions = topicEventsOf(configured.resource).filter(({ kind }) => kind === 'deletion');

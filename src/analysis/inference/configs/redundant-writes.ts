@@ -2,7 +2,7 @@ import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/writes.ts';
 import { isAfter } from '../../../request/instants.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';
 
 /** Whether the capture shows which overrides a resource had before a write. */
@@ -14,7 +14,7 @@ export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { c
 }
 
 /** The accepted alterations that are known to have changed nothing. */
-export const redundantWrites = derived((model): ReadonlySet<ConfigWrite | null> => {
+export const redundantWrites = memoized((model): ReadonlySet<ConfigWrite | null> => {
   const changes = model.configs.changes();
   const isKnown = (by: ConfigWrite) => !isCreation(by) && (!replacesAll(by) || hasKnownOverrides(by, model));
   const writes = new Set(changes.filter(({ by, effect }) => effect === 'none' && by !== null && isKnown(by)).map(({ by }) => by));

@@ -5,7 +5,7 @@ import { isOneBroker, isStaticChange } from '../../../configs/values.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Changes } from './batches.ts';
 import { alternates } from './config-harm.ts';
 
@@ -16,7 +16,7 @@ export interface StaticChange {
   readonly changes: Changes;
 }
 
-export const staticChanges = derived((model): StaticChange[] => {
+export const staticChanges = memoized((model): StaticChange[] => {
   const all = model.configs.changes().filter((change) => isNewStaticValue(change, model));
   const ofKeys = groupByFields(all, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
   return ofKeys.flatMap((changes) => {

@@ -2,7 +2,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type Connection, connectionOf } from '../../entities/connections.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { lacksPackets } from '../coverage.ts';
 
 /** The time that a closing client may take from its first close to its LeaveGroup. */
@@ -17,7 +17,7 @@ export interface Departure {
 }
 
 /** The members that closed their connection without leaving, if the capture would have shown them leave. */
-export const departuresWithoutLeaving = derived((model) =>
+export const departuresWithoutLeaving = memoized((model) =>
   Array.from(model.groups.members()).flatMap((member): Departure | [] => {
     const connection = isExpectedToLeave(member) ? connectionOf(model, member.lastRequest) : undefined;
     if (connection?.outcome !== 'closed-by-client' || connection.ended === null) return [];

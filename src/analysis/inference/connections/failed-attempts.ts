@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnections } from '../../entities/connections.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/stops.ts';
 import { lacksOneDirection } from '../coverage.ts';
 
@@ -12,7 +12,7 @@ const MIN_ATTEMPTS_AT_UNKNOWN_PORT = 3;
  * The connections that failed before they carried a Kafka request. A controller that is down sends nothing and is in no Metadata response,
  * so this includes servers that are not known to be part of the cluster.
  */
-export const failedConnections = derived((model): ReadonlySet<Connection> => {
+export const failedConnections = memoized((model): ReadonlySet<Connection> => {
   const all = tcpConnections(model);
   // `localhost` has two addresses: a client that is refused at one tries the other.
   const openLocalPorts = new Set(

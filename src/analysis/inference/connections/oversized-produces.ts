@@ -1,6 +1,6 @@
 import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
 /** A smaller difference in size may be a coincidence. */
 const MIN_FACTOR = 2;
@@ -13,7 +13,7 @@ export interface OversizedProduces {
 }
 
 /** The last Produce with acks=0 of each connection. */
-const lastProduces = derived(({ connections }) =>
+const lastProduces = memoized(({ connections }) =>
   groupBy(
     [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0'),
     ({ request }) => request.client,

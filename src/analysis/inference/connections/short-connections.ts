@@ -4,7 +4,7 @@ import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
 
 /** Fewer connections may have ended in the same way by coincidence. */
@@ -34,7 +34,7 @@ const MAX_LOGIN_BYTES = 16 << 10;
  */
 type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
 
-const byEnding = derived((model) => {
+const byEnding = memoized((model) => {
   const all = tcpConnections(model).filter(({ server }) => carriesKafka(model, server));
   const groups = groupByFields(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
     let older: Connection | null = null;

@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { shortConnections } from './short-connections.ts';
 
@@ -10,7 +10,7 @@ import { shortConnections } from './short-connections.ts';
 const ENCRYPTED: readonly (TlsReason | null)[] = ['no-key-log', 'no-secret', 'no-handshake'];
 
 /** Addresses that replied to a ClientHello, or sent encrypted records. */
-const tlsAddresses = derived(({ connections }) => {
+const tlsAddresses = memoized(({ connections }) => {
   const all = Array.from(connections.tls.values(), ({ facts }) => facts);
   const encrypted = all.filter(({ version, reason }) => version !== null || ENCRYPTED.includes(reason));
   return new Set(encrypted.map(({ server }) => server));
@@ -24,7 +24,7 @@ export function usesTls(model: Model, { address }: Server): boolean {
  * The connections that a server closed after the ClientHello without a reply, unless an outage or a connection limit explains that.
  * `atTlsListeners` went to an address that uses TLS on other connections. `others` may have gone to plaintext listeners.
  */
-export const unansweredHellos = derived((model) => {
+export const unansweredHellos = memoized((model) => {
   const limited = new Set(shortConnections(model, 'rejected').map(([{ server }]) => server));
   const isPlaintext = ({ server }: Connection) => speaksPlaintextKafka(model, server);
   const closed = tcpConnections(model)

@@ -3,7 +3,7 @@ import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { confirmedUntil } from './commit-coverage.ts';
@@ -103,7 +103,7 @@ function fetchedBeyond(
   return { committedOffset, offset, position: beyond.reduce((one, other) => (other.furthest >= one.furthest ? other : one)) };
 }
 
-const lastRequests = derived((model) => {
+const lastRequests = memoized((model) => {
   const times = ({ members }: Membership) =>
     members.map(({ lastRequest }) => secondsOf(lastRequest.answeredAt)).sort((one, other) => one - other);
   return new Map(Array.from(memberships(model), ([group, membership]) => [group, times(membership)]));

@@ -7,7 +7,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
@@ -33,8 +33,8 @@ export function confirmedUntil(model: Model, lag: CommittedOffset, owner: Member
   return lastWhere(times, (time) => places.every((place) => wouldShow(model, place, seen, instantAt(time)))) ?? from;
 }
 
-const participantsByMember = derived((model) => groupBy(model.groups.participants.all(), ({ member }) => member));
-const assignments = derived(() => new Map<Participant, ReadonlySet<Partition>>());
+const participantsByMember = memoized((model) => groupBy(model.groups.participants.all(), ({ member }) => member));
+const assignments = memoized(() => new Map<Participant, ReadonlySet<Partition>>());
 
 /** Whether a member has had a partition since a time, on one connection. An incremental rebalance leaves a member most of its partitions. */
 function hasOwnedSince(model: Model, { member, partition }: CommittedOffset, owner: Member, since: PacketPosition): boolean {
@@ -64,7 +64,7 @@ export function isCapturedAtCoordinator(model: Model, { server, group }: Committ
 }
 
 /** Groups with a rebalance that names a member whose requests are not in the capture. */
-const partlySeenGroups = derived((model) => {
+const partlySeenGroups = memoized((model) => {
   const partial = rebalancesOf(model).filter(
     ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
   );

@@ -6,11 +6,11 @@ import { groupOfMember } from '../../entities/memberships.ts';
 import { committedOffsetsOf } from '../../entities/offsets.ts';
 import { operationsOf } from '../../entities/operations.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { adminOperations } from '../requests/operations.ts';
 
 /** The first commit of each client that is not a member of the group: a consumer that calls `assign()`, or a tool that resets offsets. */
-export const commitsWithoutJoining = derived((model) => {
+export const commitsWithoutJoining = memoized((model) => {
   const resets = new Set<RequestInfo>(adminOperations(model).map(({ request }) => request));
   return operationsOf(model).flatMap((each) => (each.kind === 'offsets-set' ? { ...each, isReset: resets.has(each.request) } : []));
 });
@@ -32,7 +32,7 @@ function keyOf(client: Client, topic: Topic | null): string {
   return `${client.serial} ${topic?.likely.serial}`;
 }
 
-const groupsByConsumer = derived((model) => {
+const groupsByConsumer = memoized((model) => {
   const groups = new Map<string, Set<Group>>();
   const add = (client: Client, group: Group, topics: readonly Topic[]) => {
     for (const topic of topics) interned(groups, keyOf(client, topic), () => new Set()).add(group);

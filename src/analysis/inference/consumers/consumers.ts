@@ -6,7 +6,7 @@ import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { FetchPosition, Reading } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 
 // Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and
@@ -22,7 +22,7 @@ export function consumerKey({ request, partition }: Reading): string {
   return `${request.client.serial} ${partition.index} ${partition.topic.likely.serial}`;
 }
 
-const assigneesByGroup = derived(() => new Map<Group, Map<Partition, Member>>());
+const assigneesByGroup = memoized(() => new Map<Group, Map<Partition, Member>>());
 
 /** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
 export function ownerOf(model: Model, lag: CommittedOffset): Member | null {
@@ -54,7 +54,7 @@ export function grewAt({ request, partition }: FetchPosition, from: number, to: 
   );
 }
 
-export const withSharedId = derived((model) => {
+export const withSharedId = memoized((model) => {
   const namesakes = [...memberships(model).values()].flatMap(({ members }) => [
     ...groupBy(members, ({ request }) => request.client.id).values(),
   ]);

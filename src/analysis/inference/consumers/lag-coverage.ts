@@ -6,7 +6,7 @@ import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
 import { AUTO_COMMIT_MILLIS } from './commit-rhythm.ts';
@@ -69,7 +69,7 @@ function commitsVisibleUntil(model: Model, lag: CommittedOffset, end: number): n
   );
 }
 
-const lastActiveMembers = derived((model) => {
+const lastActiveMembers = memoized((model) => {
   const members = new Map<Group, Member>();
   for (const member of model.groups.members()) {
     const group = groupAt(model, member.groupId, member.lastRequest.server);
@@ -99,7 +99,7 @@ function memberVisibleUntil(member: Member, end: number): number {
   return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
 }
 
-const fetchesByConsumer = derived((model) => {
+const fetchesByConsumer = memoized((model) => {
   const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
   return groupBy(fetches, ({ request, topic }) => `${request.client.serial} ${topic.serial}`);
 });

@@ -5,7 +5,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import { isMemberOf } from '../../entities/memberships.ts';
 import { positionsOf } from '../../entities/positions.ts';
 import type { Flow, Partition, Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
 import { wouldShow } from '../coverage.ts';
@@ -20,9 +20,9 @@ export interface PartialConsumer {
   readonly omitted: readonly Partition[];
 }
 
-const positionsByTopic = derived((model) => groupBy(positionsOf(model), ({ topic }) => topic));
-const fetchersByClient = derived((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
-const knownConsumers = derived(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
+const positionsByTopic = memoized((model) => groupBy(positionsOf(model), ({ topic }) => topic));
+const fetchersByClient = memoized((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
+const knownConsumers = memoized(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
 /**
  * The clients that leave out some partitions of a topic. That is normal for the members of a group. Clients whose group is unknown may be

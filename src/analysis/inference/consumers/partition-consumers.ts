@@ -5,7 +5,7 @@ import { isMemberOf, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MOST_LISTED } from '../../model/small-index.ts';
 
@@ -13,8 +13,8 @@ import { MOST_LISTED } from '../../model/small-index.ts';
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members.
 
-const positionsByPartition = derived((model) => groupBy(positionsOf(model), ({ partition }) => partition.likely));
-const offsetsByPartition = derived((model) => groupBy(committedOffsetsOf(model), ({ partition }) => partition.likely));
+const positionsByPartition = memoized((model) => groupBy(positionsOf(model), ({ partition }) => partition.likely));
+const offsetsByPartition = memoized((model) => groupBy(committedOffsetsOf(model), ({ partition }) => partition.likely));
 const positionsOfClientIn = lookup(positionsByPartition, ({ request }) => request.client);
 const offsetsOfGroupIn = lookup(offsetsByPartition, ({ group }) => group);
 
@@ -46,7 +46,7 @@ function mayFetchFor(model: Model, client: Client, { group, committer }: Committ
 }
 
 /** Each pair of a group and a client that is its member or commits for it. */
-const groupClients = derived((model) => {
+const groupClients = memoized((model) => {
   const pairs = new Map<string, { readonly group: Group; readonly client: Client }>();
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
   // A static member may have moved to another host.
@@ -63,7 +63,7 @@ interface Starts {
   readonly latestWithoutGroup: number;
 }
 
-const knownStarts = derived(() => new Map<Partition, Starts>());
+const knownStarts = memoized(() => new Map<Partition, Starts>());
 
 export function startsIn(model: Model, { likely }: Partition): Starts {
   return interned(knownStarts(model), likely, () => {
@@ -76,7 +76,7 @@ export function startsIn(model: Model, { likely }: Partition): Starts {
 
 /** Returns a function that finds the items of a partition that have a given key. A partition with many items is indexed on first use. */
 function lookup<Item, Key>(byPartition: (model: Model) => ReadonlyMap<Partition, readonly Item[]>, keyOf: (item: Item) => Key) {
-  const indexes = derived(() => new Map<Partition, Map<Key, readonly Item[]>>());
+  const indexes = memoized(() => new Map<Partition, Map<Key, readonly Item[]>>());
   return (model: Model, { likely }: Partition, key: Key): readonly Item[] => {
     const items = byPartition(model).get(likely) ?? [];
     if (items.length <= MOST_LISTED) return items.filter((item) => keyOf(item) === key);

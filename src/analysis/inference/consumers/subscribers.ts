@@ -7,7 +7,7 @@ import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { secondsOf } from '../../model/series.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
@@ -44,7 +44,7 @@ export function showsAllMembers(model: Model, group: Group): boolean {
   return listed.length > 0 ? listed.every(({ member }) => member) : coordinator !== undefined && isCapturedAtServer(model, coordinator);
 }
 
-const topicsOfGroups = derived(() => new Map<Group, GroupTopics | null>());
+const topicsOfGroups = memoized(() => new Map<Group, GroupTopics | null>());
 
 /** Null unless the capture shows the subscription of each member. */
 function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {

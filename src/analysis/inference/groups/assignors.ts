@@ -3,9 +3,9 @@ import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
-const choices = derived((model) => {
+const choices = memoized((model) => {
   const all = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
   all.sort((one, other) => compareTimes(one.request.answeredAt, other.request.answeredAt));
   return groupBy(all, ({ groupId, request }) => groupAt(model, groupId, request.server));

@@ -5,7 +5,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { membersOf } from '../../entities/memberships.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { wouldShow } from '../coverage.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 import { sessionTimeoutOf, shortestSessionMillis } from './timeouts.ts';
@@ -25,7 +25,7 @@ export interface Expiry {
  * The members that the coordinator removed after their session timeout, by rebalance. No message states that. Members that a rebalance
  * waited for are not included: they are in its `absent`.
  */
-export const expiriesOf = derived((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
+export const expiriesOf = memoized((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
   const completed = rebalancesOf(model).filter(({ generation }) => generation !== null);
   const absent = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
   const expiries = [...groupBy(completed, ({ group }) => group)].flatMap(([group, rebalances]) => {

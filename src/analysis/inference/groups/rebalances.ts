@@ -10,7 +10,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { type Participant, PENDING } from '../../model/participants.ts';
 import { wouldShow, wouldShowResponse } from '../coverage.ts';
 
@@ -53,7 +53,7 @@ export interface Rebalance {
 }
 
 /** All rebalances, sorted by time. */
-export const rebalancesOf = derived((model): Rebalance[] => {
+export const rebalancesOf = memoized((model): Rebalance[] => {
   const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
   for (const { group, members, participants } of memberships(model).values()) {
     if (participants.length === 0) continue;

@@ -4,7 +4,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { wouldShow } from '../coverage.ts';
@@ -39,7 +39,7 @@ export interface Loop {
 }
 
 /** The rejoin loops of each group that rebalanced more than once, the longest loop first. */
-export const rejoinLoops = derived((model) => {
+export const rejoinLoops = memoized((model) => {
   const unstable = [...memberships(model).values()].filter(({ rebalances }) => (rebalances?.count ?? 0) > 1);
   return new Map(unstable.map((membership) => [membership, loopsOf(model, membership)]));
 });

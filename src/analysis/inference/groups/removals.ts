@@ -3,7 +3,7 @@ import { elapsed, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { wouldShow } from '../coverage.ts';
 import { sessionTimeoutOf, shortestSessionMillis, successorOf, type Timeout } from './timeouts.ts';
 
@@ -40,7 +40,7 @@ function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request
 }
 
 /** The first packet of each request that was refused because of a removal, or that ended its silence. */
-const refusedRequests = derived((model) => {
+const refusedRequests = memoized((model) => {
   const removals = Array.from(model.groups.members(), (member) => removalOf(model, member) ?? []).flat();
   return new Set(removals.flatMap(({ request, last }) => [request.sentAt, last]));
 });

@@ -6,7 +6,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Subtopology } from '../../model/groups.ts';
 import type { Member, Status } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
 /** A new application gets some statuses until its internal topics exist, which takes one or two heartbeats of 5 s. */
 const STARTUP_MILLIS = 12_000;
@@ -19,7 +19,7 @@ export function lastingStatuses({ statuses, lastRequest }: Member): Status[] {
   );
 }
 
-const internalTopicsByClient = derived(({ groups }) => {
+const internalTopicsByClient = memoized(({ groups }) => {
   const byTopology = new Map<readonly Subtopology[], Set<string>>();
   const byClient = new Map<Client, Set<ReadonlySet<string>>>();
   for (const { groupId, lastRequest, protocol } of groups.members()) {

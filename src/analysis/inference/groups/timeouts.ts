@@ -2,7 +2,7 @@ import { groupBy, lastWhere } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { endOf } from './rejoins.ts';
 
 // The timeouts of a member. Only a join states them, so for a member that joined before the capture they come from a later join.
@@ -18,7 +18,7 @@ export interface Timeout {
   readonly isOwn: boolean;
 }
 
-const statingMembers = derived((model) => {
+const statingMembers = memoized((model) => {
   const all = Array.from(memberships(model).values(), ({ group, members }) => {
     const stating = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
     return [group, { first: stating[0], byClient: groupBy(stating, ({ request }) => request.client) }] as const;
@@ -45,7 +45,7 @@ export function shortestSessionMillis({ heartbeatIntervalMillis }: Member): numb
   return Math.max(MIN_SESSION_MILLIS, 2 * (heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS));
 }
 
-const joinsByConnection = derived((model) => {
+const joinsByConnection = memoized((model) => {
   const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
   return groupBy(joined.reverse(), connectionKey);
 });

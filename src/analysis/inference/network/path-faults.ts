@@ -7,7 +7,7 @@ import { elapsed, inOrder } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { peerHost, type Resolved, resolved, type Stall } from '../../entities/connections.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { type Cause, judgeEpisode, judgeStalls, type StallCase, type Verdict, verdictOf } from './causes.ts';
 import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
 
@@ -61,7 +61,7 @@ export interface PathFault extends Verdict {
 type Timed = Pick<PathFault, 'first' | 'millis'>;
 
 /** All faults, sorted by time. */
-export const pathFaults = derived((model): PathFault[] => {
+export const pathFaults = memoized((model): PathFault[] => {
   const ofPaths = [...paths(model).values()].flatMap((path) => [...faultsOn(model, path)]);
   const ofServers = merged(ofPaths, (fault) => fault.paths[0].server);
   return inOrder(merged(ofServers, (fault) => fault.paths.map(({ host }) => host).sort()));
@@ -151,7 +151,7 @@ function stallCaseOf(model: Model, run: NonEmpty<Stall>, path: Path, isLikelyByL
 }
 
 /** The periods, sorted by time, in which active (not idle) connections stalled on a path that delivered nothing. */
-const activeFailures = derived((model) => {
+const activeFailures = memoized((model) => {
   const active = stalls(model).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
   const spansBy = (keyOf: (stall: Stall) => string) =>
     new Map([...groupBy(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumedSpan), 0).map(extent)]));
@@ -209,7 +209,7 @@ function extent(run: NonEmpty<Timed>): Timed {
  * The faults that delay responses, by connection and by path, sorted by time. A zero window of the server is left out: that is the broker's
  * fault.
  */
-const delayingFaults = derived((model) => {
+const delayingFaults = memoized((model) => {
   const all = faultsOf(model, ...unacknowledgedKinds, 'client-window').flatMap((fault) =>
     fault.stalls.map((stall) => ({ ...stall, millis: stall.presumedMillis, fault })),
   );

@@ -5,7 +5,7 @@ import { inOrder } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { AtServer, Server } from '../../../request/server.ts';
 import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved, type Stall } from '../../entities/connections.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';
 import { type Counter, secondsOf } from '../../model/series.ts';
 
@@ -35,7 +35,7 @@ export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): s
 }
 
 /** The stalls of connections that may carry Kafka, sorted by time. */
-export const stalls = derived((model): Stall[] => {
+export const stalls = memoized((model): Stall[] => {
   const all = model.connections.watched.stalls().flatMap((stall) => {
     if (!isReversed(model, stall)) return stall;
     return stall.kind === 'unanswered' ? [] : { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
@@ -44,7 +44,7 @@ export const stalls = derived((model): Stall[] => {
 });
 
 /** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
-export const paths = derived((model): Map<string, Path> => {
+export const paths = memoized((model): Map<string, Path> => {
   const all = pathFacts(model)
     .map((facts) => (isReversed(model, facts) ? reversed(facts) : facts))
     .map((facts) => resolved(model, facts))
@@ -71,7 +71,7 @@ export const paths = derived((model): Map<string, Path> => {
   return new Map([...groupBy(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
 });
 
-const pathsByServer = derived((model) => groupBy(paths(model).values(), ({ server }) => server));
+const pathsByServer = memoized((model) => groupBy(paths(model).values(), ({ server }) => server));
 
 export function pathsTo(model: Model, server: Server): readonly Path[] {
   return pathsByServer(model).get(server) ?? [];

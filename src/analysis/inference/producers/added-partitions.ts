@@ -3,9 +3,9 @@ import { isAfter } from '../../../request/instants.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
 import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
-const writtenByTopic = derived((model) => {
+const writtenByTopic = memoized((model) => {
   const written = [...logsOf(model).values()].flatMap(({ partition, recordsProduced }) => (recordsProduced ? partition : []));
   return groupBy(written, ({ topic }) => topic);
 });

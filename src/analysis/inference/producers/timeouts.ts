@@ -3,7 +3,7 @@ import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Transaction } from '../../model/transaction.ts';
 import { abortedErrors } from '../../model/transactions.ts';
 
@@ -13,13 +13,13 @@ export interface Timeouts {
   readonly transactions: NonEmpty<Transaction>;
 }
 
-export const timeoutsOf = derived((model): Timeouts[] => {
+export const timeoutsOf = memoized((model): Timeouts[] => {
   const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
   const groups = groupByFields(all, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
   return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
 });
 
-const byClient = derived((model) => groupBy(timeoutsOf(model), ({ client }) => client));
+const byClient = memoized((model) => groupBy(timeoutsOf(model), ({ client }) => client));
 
 /** The group of timed-out transactions that includes the one that caused this error, if any. */
 export function timeoutsBehind(model: Model, { code, request, details }: Failure): Timeouts | undefined {

@@ -7,7 +7,7 @@ import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { hadAccess } from './earlier-use.ts';
 
 /** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
@@ -25,7 +25,7 @@ function requesterAndTopic({ request: { principal, client }, topic }: Failure): 
 }
 
 /** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
-const knownMissing = derived(
+const knownMissing = memoized(
   (model) => new Set(failuresOf(model).flatMap((each) => (each.code === UNKNOWN_TOPIC ? requesterAndTopic(each) : []))),
 );
 

@@ -13,7 +13,7 @@ import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failu
 import type { Operation } from '../../entities/operations.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { aclEffect, needsAnyTopic } from './acl-decisions.ts';
 import { flowsBefore } from './earlier-use.ts';
 import { adjacentOperations } from './operations.ts';
@@ -71,7 +71,7 @@ export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UN
  * Maps each failure to the change that caused it: the latest change that was in effect and can produce that error. A change is not blamed
  * if the same error had already occurred before it.
  */
-export const causingChanges = derived((model) => {
+export const causingChanges = memoized((model) => {
   const found = new Map<Failure, CausingChange>();
   if (suspectsByTopic(model).size === 0) return found;
   const symptomOf = (failure: Failure) => {
@@ -98,18 +98,18 @@ export const causingChanges = derived((model) => {
   return found;
 });
 
-const allSuspects = derived(suspectsOf);
-const aclSuspects = derived((model) =>
+const allSuspects = memoized(suspectsOf);
+const aclSuspects = memoized((model) =>
   allSuspects(model)
     .filter(({ change }) => 'acl' in change)
     .slice(-MAX_SUSPECTS),
 );
 
 /** The candidate changes by topic name. The key is null for changes that are not limited to one topic. */
-const suspectsByTopic = derived((model) => groupBy(allSuspects(model), ({ change }) => topicOfChange(change)));
+const suspectsByTopic = memoized((model) => groupBy(allSuspects(model), ({ change }) => topicOfChange(change)));
 
 /** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
-const suspectsWithUnknownIds = derived((model) =>
+const suspectsWithUnknownIds = memoized((model) =>
   [...suspectsByTopic(model)]
     .flatMap(([name, suspects]) =>
       name === null ? [] : suspects.filter(({ server }) => topicOfConfig(model, { resource: { type: TOPIC, name }, server }).id === null),
@@ -152,7 +152,7 @@ function errorsBeganAfter(model: Model, causingChange: CausingChange, onset: Fai
 }
 
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
-export const fixingChanges = derived((model) => {
+export const fixingChanges = memoized((model) => {
   const fixes = new Set<CausingChange['change']>();
   for (const [causingChange, entries] of groupBy(causingChanges(model), ([, causingChange]) => causingChange)) {
     // If the old value is known, `isUndo` already says whether it was restored.
@@ -165,7 +165,7 @@ export const fixingChanges = derived((model) => {
 });
 
 /** The changes that caused failures. */
-export const blamedChanges = derived((model) => new Set([...causingChanges(model).values()].map(({ change }) => change)));
+export const blamedChanges = memoized((model) => new Set([...causingChanges(model).values()].map(({ change }) => change)));
 
 function wasInEffect(model: Model, { server, at, next }: CausingChange, failure: Failure): boolean {
   if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;

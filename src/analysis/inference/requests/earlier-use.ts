@@ -9,11 +9,11 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { offsetsByCommitter } from '../../entities/offsets.ts';
 import { flowsByClient } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
-const writersById = derived(({ transactions }) => groupBy(transactions.writers.values(), ({ transactionalId }) => transactionalId));
-const creationsByClient = derived(({ configs }) =>
+const writersById = memoized(({ transactions }) => groupBy(transactions.writers.values(), ({ transactionalId }) => transactionalId));
+const creationsByClient = memoized(({ configs }) =>
   groupBy(
     configs.writes().filter((write) => isCreation(write) && isAccepted(write)),
     ({ client }) => client,

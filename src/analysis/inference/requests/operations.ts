@@ -7,12 +7,12 @@ import { isMemberOf, membersOf } from '../../entities/memberships.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { positionsByClient } from '../../entities/positions.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { NonMemberClient } from '../../model/offsets.ts';
 import { countBefore } from './partition-increases.ts';
 
 /** The admin operations, sorted by time, without the commits of consumers that are not members of their group. */
-export const adminOperations = derived((model) => {
+export const adminOperations = memoized((model) => {
   const seen = new Set<object | undefined>();
   return operationsOf(model).flatMap((operation): Operation[] => {
     const { request } = operation;
@@ -53,7 +53,7 @@ function commitsWhatItRead(model: Model, request: RequestInfo, topics: readonly 
 }
 
 /** The CreateTopics operations of each topic. */
-export const creations = derived((model) =>
+export const creations = memoized((model) =>
   groupBy(
     adminOperations(model).flatMap((each) => (each.kind === 'topic-created' ? each : [])),
     ({ topic }) => topic,
@@ -64,7 +64,7 @@ export const creations = derived((model) =>
  * For each operation that creates, changes or deletes a topic, ACL, quota or password: the previous and the next operation on the same
  * target.
  */
-export const adjacentOperations = derived((model) => {
+export const adjacentOperations = memoized((model) => {
   const series = groupByFields(
     adminOperations(model).filter((each) => targetOf(each) !== null),
     (each) => [clusterIdOf(model, each.request.server), targetOf(each)],

@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { CountIncrease } from '../../model/partition-counts.ts';
 
 /** A partition count that grew between two responses. */
@@ -13,7 +13,7 @@ export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
 }
 
 /** By topic, without the topics that were deleted or created in between. */
-const increasesByTopic = derived((model) => {
+const increasesByTopic = memoized((model) => {
   const increases = model.topics.countIncreases.all();
   const operations = groupBy(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
   const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {

@@ -11,7 +11,7 @@ import type { Failure } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
 const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
@@ -86,7 +86,7 @@ export function loweredQuota(model: Model, change: Extract<Operation, { kind: 'q
   return before === undefined || after.value < before.value ? after : null;
 }
 
-const producerFlows = derived((model) => flowsOf(model).filter(({ role }) => role === 'producer'));
+const producerFlows = memoized((model) => flowsOf(model).filter(({ role }) => role === 'producer'));
 
 /** Whether the captured producers that may share a quota sent far too little to exceed it, before one of them was throttled. */
 export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { request, first }: Failure): boolean {

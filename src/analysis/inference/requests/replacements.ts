@@ -4,7 +4,7 @@ import { elapsed, isAfter, leastElapsed, type Span } from '../../../request/inst
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { idChangesOf, type Topic } from '../../entities/topics.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { IdChange } from '../../model/topic-ids.ts';
 import { adjacentOperations, isTemporaryTopic } from './operations.ts';
 
@@ -21,14 +21,14 @@ export interface Replacement extends Span {
 }
 
 /** The requests that created and deleted each topic, in order of time. */
-export const creationsAndDeletions = derived((model) =>
+export const creationsAndDeletions = memoized((model) =>
   groupBy(
     [...adjacentOperations(model).keys()].filter((each) => 'topic' in each),
     ({ topic }) => topic,
   ),
 );
 
-export const replacements = derived((model): Replacement[] => {
+export const replacements = memoized((model): Replacement[] => {
   const requested = [...adjacentOperations(model)].flatMap(([deletion, { next: creation }]) => {
     if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
     const [first, last] = [deletion.request.sentAt, creation.request.answeredAt];
@@ -37,7 +37,7 @@ export const replacements = derived((model): Replacement[] => {
   return [...requested, ...idChangesOf(model).flatMap((change) => unrequested(model, change.topic, change) ?? [])];
 });
 
-const byTopic = derived((model) => groupBy(replacements(model), ({ topic }) => topic));
+const byTopic = memoized((model) => groupBy(replacements(model), ({ topic }) => topic));
 
 export function lastReplacementOf(model: Model, topic: Topic): Replacement | undefined {
   return byTopic(model)

@@ -15,7 +15,7 @@ import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
 import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
@@ -99,7 +99,7 @@ export interface ReportableError {
 }
 
 /** The failures that are worth a finding, sorted by time. */
-export const reportedErrors = derived((model): ReportableError[] =>
+export const reportedErrors = memoized((model): ReportableError[] =>
   inOrder([...failuresOf(model)]).flatMap((failure) => {
     const causingChange = causingChanges(model).get(failure);
     const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictInContext(model, failure) : 'harmful';
@@ -113,13 +113,13 @@ export const reportedErrors = derived((model): ReportableError[] =>
   }),
 );
 
-export const reportedFailures = derived((model): ReadonlySet<Failure> => new Set(reportedErrors(model).map(({ failure }) => failure)));
+export const reportedFailures = memoized((model): ReadonlySet<Failure> => new Set(reportedErrors(model).map(({ failure }) => failure)));
 
 /**
  * The only failures that `summary` and the pages don't list: the client's retry soon succeeded, and the error didn't go on. Codes that
  * are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isRoutineError`).
  */
-export const routineFailures = derived((model): ReadonlySet<Failure> => {
+export const routineFailures = memoized((model): ReadonlySet<Failure> => {
   const series = seriesOf(failuresOf(model).filter((failure) => !reportedFailures(model).has(failure)));
   const isExpected = (failure: Failure) =>
     waitErrors.has(failure.code) || isForAwaitedInternalTopic(model, failure) || isCheckBeforeCreation(model, failure);
@@ -152,7 +152,7 @@ export function isFatalToProducer(model: Model, failure: Failure): boolean {
   return !isAccompanied && elapsed(last, model.capture.end) >= LASTING.unendedMillis;
 }
 
-const produceFailures = derived((model) =>
+const produceFailures = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ request, code }) => request.apiKey === PRODUCE && code !== THROTTLED),
     ({ request }) => request.client,

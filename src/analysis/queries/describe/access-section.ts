@@ -1,6 +1,6 @@
 import { grantMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
 import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/quotas.ts';
 import { spanOf } from '../../../request/instants.ts';
@@ -70,7 +70,10 @@ export function accessSection(facts: PageFacts, subjects: Subjects, server: Serv
     const isFirst = quotasFor(model, { ...request, answeredAt: at }, quota.key)[0] === quota;
     const verdict = isFirst ? 'of those seen, this one applies' : 'another one takes precedence';
     const doubt = quotaClientOf(model, request).user === null && 'the login was not seen, so it is unknown which quota applies';
-    return { weight: 2 + Number(isFirst), text: [message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`, plain(doubt || verdict)] };
+    return {
+      weight: 2 + Number(isFirst),
+      text: [message`${quotaMessage(quota)} is ${quotaValueMessage(quota)}`, literal(doubt || verdict)],
+    };
   });
   const aclRows = facts
     .visit(acls.entriesAt({ at }))

@@ -1,5 +1,5 @@
 import { countWhile, groupByFields, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -53,7 +53,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
           attemptsSentence(model, alike),
           brokerHostSentence(model, alike) || unlistedSentence(facts, alike[0]),
           nextConnectionSentence(facts, soleClient(subjects), alike),
-          hosts.some(isShared) && plain('other clients run on that host too, and may have opened these connections'),
+          hosts.some(isShared) && literal('other clients run on that host too, and may have opened these connections'),
         ];
       },
     }),
@@ -81,7 +81,7 @@ function unlistedSentence({ brokers }: PageFacts, { broker }: Connection): Messa
   const listed = brokers.members.filter((each) => brokers.listeners.has(each));
   if (broker.nodeId !== null || listed.length === 0 || listed.some(({ servers }) => servers.length === 0)) return false;
   const addresses = listed.flatMap(({ servers }) => servers.map(say.server));
-  return message`that address is not one of the brokers that Metadata listed (${say.listed(addresses)}); clients get such an address from bootstrap.servers or from earlier Metadata`;
+  return message`that address is not one of the brokers that Metadata listed (${say.list(addresses)}); clients get such an address from bootstrap.servers or from earlier Metadata`;
 }
 
 const alertsAbout = lookup(
@@ -96,7 +96,7 @@ const alertsAbout = lookup(
 export function tlsAlerts(facts: PageFacts, subjects: Subjects): Event[] {
   const { model } = facts;
   return alertsAbout(facts, keysOf(subjects)).map(({ alert, first, last, server, connections }) => {
-    const where = message`${say.counted(connections, 'TLS connection')} to ${say.listener(model, server)}`;
-    return { first, last, weight: connections, text: () => [message`on ${where}, the ${alert.from} ${plain(alert.words)}`] };
+    const where = message`${say.pluralize(connections, 'TLS connection')} to ${say.listener(model, server)}`;
+    return { first, last, weight: connections, text: () => [message`on ${where}, the ${alert.from} ${literal(alert.words)}`] };
   });
 }

@@ -1,5 +1,5 @@
 import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Sentences } from '../../findings/rule.ts';
@@ -28,16 +28,16 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
     waitingSentence(facts, usages, all),
     age && message`when sent, a batch's first record was ${millis(age.p50) ?? ''} old (median; at most ${millis(age.max) ?? ''})`,
     sum('sharedConnections') > 0 &&
-      message`${say.counted(sum('sharedConnections'), 'connection')} carried both Produce requests and Fetch requests that waited up to ${say.duration(maxOf(all, (each) => each.sharedWaitMillis))}`,
+      message`${say.pluralize(sum('sharedConnections'), 'connection')} carried both Produce requests and Fetch requests that waited up to ${say.duration(maxOf(all, (each) => each.sharedWaitMillis))}`,
     sum('sharedConnections') > 0 &&
       message`${share(sum('producesAfterFetch'), PRODUCE)} were sent within ${say.duration(RIGHT_AFTER_MILLIS)} after the response to a Fetch on the same connection`,
     sum('sharedConnections') > 0 &&
       (sum('producesDuringFetch') === 0
-        ? plain('no Produce request was sent while a Fetch was waiting on its connection')
+        ? literal('no Produce request was sent while a Fetch was waiting on its connection')
         : message`${share(sum('producesDuringFetch'), PRODUCE)} were sent behind a waiting Fetch, which a broker answers first`),
     refreshes.length > 0
       ? message`it last asked for Metadata at ${facts.when(spanOf(refreshes).last)}${forAllTopics}`
-      : plain('the capture has no Metadata request from it'),
+      : literal('the capture has no Metadata request from it'),
     ofApi(DESCRIBE_CONFIGS).length > 0 && message`${share(sum('forAllKeys'), DESCRIBE_CONFIGS)} were for all keys`,
   ];
 }

@@ -1,6 +1,6 @@
 import { unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, messageText, plain } from '../../../contract/message.ts';
+import { literal, type Message, message, messageText } from '../../../contract/message.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
@@ -37,12 +37,12 @@ export function availabilitySection(facts: PageFacts, broker: Broker): Section {
     });
   const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));
   if (periods.length > 0) {
-    const partitions = say.counted(unique(periods, ({ partition }) => partition).length, 'partition');
+    const partitions = say.pluralize(unique(periods, ({ partition }) => partition).length, 'partition');
     const open = periods.filter(({ back }) => back === null || !facts.hasHappened(back)).length;
     const outcome =
       open === 0
-        ? plain('it was back in all of them afterwards')
-        : message`it was not seen to return to ${open < periods.length ? message`${say.number(open)} of them` : plain(open === 1 ? 'it' : 'any of them')}`;
+        ? literal('it was back in all of them afterwards')
+        : message`it was not seen to return to ${open < periods.length ? message`${say.number(open)} of them` : literal(open === 1 ? 'it' : 'any of them')}`;
     const span = spanOf(periods.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen })));
     events.push({ ...span, weight: 2, text: () => [message`it was out of the ISR of ${partitions}`, outcome] });
   }
@@ -58,11 +58,11 @@ export function listenerSection(facts: PageFacts, broker: Broker): Section {
     all.filter((each) => each.host === host && each.port === port && each.nodeId !== broker.nodeId);
   const reached = broker.servers.filter((server) => facts.connections.some((each) => each.server === server));
   const addressOf = ({ host, port }: (typeof all)[number]) => message`${name('host', host)}:${port}`;
-  const [advertised, used] = [say.listed(own.map(addressOf), facts.style.maxRows), say.listed(reached.map(say.server))];
+  const [advertised, used] = [say.list(own.map(addressOf), facts.style.maxRows), say.list(reached.map(say.server))];
   const isAsAdvertised = own.length > 0 && messageText(advertised) === messageText(used);
   const note = say.joined(
     '; ',
-    !isAsAdvertised && (own.length > 0 ? message`advertised as ${advertised}` : plain('no advertised address seen')),
+    !isAsAdvertised && (own.length > 0 ? message`advertised as ${advertised}` : literal('no advertised address seen')),
     reached.length > 0 && message`connections went to ${used}${isAsAdvertised ? ', as advertised' : ''}`,
   );
   const shared = own.map((each) => {

@@ -5,7 +5,7 @@ import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
 import { actionMessage, effectMessage, readBackMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -69,7 +69,7 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
   const writes = otherWritesAbout(facts, keysOf(subjects)).filter((write) =>
     isAbout(write.resource, editedKeys(write), write.server, write),
   );
-  const actor: Actor = (request) => (request.client === soleClient(subjects) ? plain('the client') : say.actor(request));
+  const actor: Actor = (request) => (request.client === soleClient(subjects) ? literal('the client') : say.actor(request));
   const events = [
     ...changeEvents(facts, changes, actor),
     ...writeEvents(facts, writes, actor),
@@ -133,9 +133,9 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
   const ofEachKey = groupByFields(changes.toReversed(), ({ key }) => key).map(([last]) => last);
   return [
     message`${actor(by)} ${actionMessage(change, config)}${times}`,
-    op === 'RESET' && plain('its AlterConfigs request left that key out, and such a request replaces all overrides'),
+    op === 'RESET' && literal('its AlterConfigs request left that key out, and such a request replaces all overrides'),
     effectMessage(change),
-    effect === 'unknown' && plain('what was set before was not seen'),
+    effect === 'unknown' && literal('what was set before was not seen'),
     unconfirmedSentence(change),
     readBackMessage(change),
     ...caveatSentences([change], model),
@@ -164,20 +164,20 @@ function writeSentences({ model, options }: PageFacts, writes: NonEmpty<ConfigWr
   const [write] = writes;
   const { resource, edits, errorCode, validateOnly, layout } = write;
   const settings = edits.map(({ key, op, value }) => {
-    const name = plain(visibleText(key));
+    const name = literal(visibleText(key));
     const isHidden = value === null || (!options.showSecrets && model.configs.history.secrecy.isSecret(resource.type, key));
     const setting = op === 'DELETE' || isHidden ? name : message`${name}=${typed('value', value, visibleText(value))}`;
-    return op === 'SET' || op === 'REPLACE_ALL' ? setting : message`${plain(op.toLowerCase())} ${setting}`;
+    return op === 'SET' || op === 'REPLACE_ALL' ? setting : message`${literal(op.toLowerCase())} ${setting}`;
   });
   const partitions = layout?.givenPartitions ?? layout?.partitions ?? 0;
-  const asked = say.joined(', ', partitions > 0 && say.counted(partitions, 'partition'), ...settings);
+  const asked = say.joined(', ', partitions > 0 && say.pluralize(partitions, 'partition'), ...settings);
   const verb = isAccepted(write) ? 'created' : isCreation(write) ? 'asked to create' : 'asked to alter';
   const times = repeatsOf(writes.length, unique(writes, (each) => each.resource.name).length);
   return [
     message`${actor(write)} ${verb} ${resourcesMessage(writes)}${asked.length > 0 ? message` (${asked})` : ''}${times}`,
     errorCode === null && message`no response was seen${validateOnly ? '' : ', so this may have taken effect'}`,
     errorCode !== null && errorCode !== 0 && message`the broker answered ${say.error(errorCode)}`,
-    validateOnly && plain('the request was only a validation'),
+    validateOnly && literal('the request was only a validation'),
   ];
 }
 

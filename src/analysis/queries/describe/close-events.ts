@@ -1,5 +1,5 @@
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { ResponseState } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -104,7 +104,7 @@ function whoClosed(model: Model, subjects: Subjects, closes: NonEmpty<ClosedConn
   const [{ closer, beganWithReset }] = closes;
   const clients = soleClient(subjects) ? null : say.clients(unique(closes, ({ request }) => request.client));
   const brokers = say.brokers(closes.map(({ request }) => brokerAt(model, request.server)));
-  const what = message`${beganWithReset ? 'reset' : 'closed'} ${say.counted(closes.length, 'connection')}`;
+  const what = message`${beganWithReset ? 'reset' : 'closed'} ${say.pluralize(closes.length, 'connection')}`;
   const whose = clients ? message` of ${clients}` : [];
   return {
     client: message`${clients ?? 'the client'} ${what} to ${brokers}`,
@@ -115,7 +115,7 @@ function whoClosed(model: Model, subjects: Subjects, closes: NonEmpty<ClosedConn
 
 /** `30 s after Fetch v12, before any response` */
 function whenClosed(closes: NonEmpty<ClosedConnection>): Message {
-  const requests = say.listed(closes.map(({ sentRequest }) => requestName(sentRequest)));
+  const requests = say.list(closes.map(({ sentRequest }) => requestName(sentRequest)));
   const delays = closes.map(({ delayMillis }) => delayMillis);
   const sizes = closes.map(({ sentRequest }) => sentRequest.call.response?.bytes ?? 0);
   const [delay, response] = [range(delays, say.duration), message`a response (${range(sizes, amount)}) to ${requests}`];
@@ -137,7 +137,8 @@ function requestFacts(model: Model, closes: NonEmpty<ClosedConnection>): Sentenc
     closer === 'server' &&
       positions.every((position) => position <= 2) &&
       message`that was request ${range(positions, say.number)} on the connection`,
-    closes.every(({ isUnnegotiated }) => isUnnegotiated) && plain('the server had refused ApiVersions, and the client had not asked again'),
+    closes.every(({ isUnnegotiated }) => isUnnegotiated) &&
+      literal('the server had refused ApiVersions, and the client had not asked again'),
     ...contextOf(model, [sentRequest, ...others.map((other) => other.sentRequest)], 'closes'),
     closer === 'client' && fetchLimitSentence(sentRequest, stage === 'waiting'),
   ];

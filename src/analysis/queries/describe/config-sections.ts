@@ -6,7 +6,7 @@ import { hasUnits } from '../../../configs/levels.ts';
 import { isClusterDefault, ownSource } from '../../../configs/values.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, messageText, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, messageText, typed } from '../../../contract/message.ts';
 import { plainName } from '../../../contract/resource-text.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
@@ -82,8 +82,8 @@ function valuesOf({ model, options }: PageFacts, configured: Configured): NotedV
 }
 
 function valueText({ options }: PageFacts, { key, value, isSecret }: LastValue): Message {
-  if (value === null) return plain(describedValueText(null, isSecret));
-  if (isSecret && !options.showSecrets) return plain(SENSITIVE);
+  if (value === null) return literal(describedValueText(null, isSecret));
+  if (isSecret && !options.showSecrets) return literal(SENSITIVE);
   const meaning = meaningOf(key, value);
   const shown = meaning === '' ? visibleText(value) : nonBreaking(`${visibleText(value)} (${meaning})`);
   return typed('value', value, shown);
@@ -103,16 +103,16 @@ interface Row {
 /** `timeOf` gives the time of a value, if the section's note doesn't. */
 function valueColumns<Item extends Row>(facts: PageFacts, timeOf: (last: LastValue) => Message | null = () => null): Column<Item>[] {
   return [
-    { heading: 'key', of: ({ last }) => plain(visibleText(last.key)) },
+    { heading: 'key', of: ({ last }) => literal(visibleText(last.key)) },
     { heading: 'value', of: ({ last }) => valueText(facts, last) },
-    { heading: 'source', of: ({ last }) => say.joined(', ', plain(nonBreaking(sourceOf(last))), timeOf(last)), ifSame: after('source:') },
+    { heading: 'source', of: ({ last }) => say.joined(', ', literal(nonBreaking(sourceOf(last))), timeOf(last)), ifSame: after('source:') },
   ];
 }
 
 /** The column of remarks below the rows, and the option of a table that puts them there. */
 function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | null) {
   const hasAny = rows.some(remarkOf);
-  return { column: hasAny && { heading: '', of: (row: Item) => plain(remarkOf(row) ?? '') }, prose: hasAny && ('below' as const) };
+  return { column: hasAny && { heading: '', of: (row: Item) => literal(remarkOf(row) ?? '') }, prose: hasAny && ('below' as const) };
 }
 
 /**
@@ -128,7 +128,7 @@ export function configSection(
   const all = configured ? valuesOf(facts, configured).filter(isIncluded) : [];
   const symptoms = configured ? symptomsOf(facts, configured) : [];
   const explanations = symptoms.flatMap((each) => each.sentences);
-  if (configured === undefined || all.length === 0) return table(facts, title, [], [], { note: plain('not seen'), facts: explanations });
+  if (configured === undefined || all.length === 0) return table(facts, title, [], [], { note: literal('not seen'), facts: explanations });
   const { resource } = configured;
   const { type } = resource;
   const explaining = symptoms.flatMap(({ keys }) => keys);
@@ -159,8 +159,8 @@ export function configSection(
       note: say.joined(
         '; ',
         latest && message`described at ${latest}`,
-        rows.some(({ last }) => last.defaultOf === 'controller') && plain("the defaults are the controller's"),
-        others > 0 && !facts.options.hasKey && message`${say.counted(others, 'other key')} not overridden`,
+        rows.some(({ last }) => last.defaultOf === 'controller') && literal("the defaults are the controller's"),
+        others > 0 && !facts.options.hasKey && message`${say.pluralize(others, 'other key')} not overridden`,
       ),
       prose,
       facts: explanations,
@@ -194,22 +194,23 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
   const families: (readonly [LastValue, readonly LastValue[]])[] = hasKey
     ? all.filter(({ key }) => hasKey(key)).map((last) => [last, [last]] as const)
     : [...groupBy(all, headOf)];
-  const level = (last?: LastValue) => (!last?.value ? null : LOG_LEVELS.test(last.value) ? plain(last.value) : name('value', last.value));
+  const level = (last?: LastValue) => (!last?.value ? null : LOG_LEVELS.test(last.value) ? literal(last.value) : name('value', last.value));
   const counts = Array.from(groupBy(all, ({ value }) => value).values(), (same) => message`${same.length} at ${level(same[0]) ?? '?'}`);
   return table(
     facts,
     title,
     families.toSorted(([one], [other]) => parentLoggers(one.key).length - parentLoggers(other.key).length),
     [
-      { heading: 'logger', of: ([head]) => plain(visibleText(head.key)) },
+      { heading: 'logger', of: ([head]) => literal(visibleText(head.key)) },
       { heading: 'level', of: ([head]) => (head.isOutdated ? message`${level(head) ?? '?'}, may have changed since` : level(head)) },
       { heading: 'descendants at that level', of: ([, family]) => (hasKey ? null : family.length - 1) },
       {
         heading: 'its parent',
-        of: ([head]) => level(parentOf(head)) && message`${plain(visibleText(parentOf(head)?.key ?? ''))} (${level(parentOf(head)) ?? ''})`,
+        of: ([head]) =>
+          level(parentOf(head)) && message`${literal(visibleText(parentOf(head)?.key ?? ''))} (${level(parentOf(head)) ?? ''})`,
       },
     ],
-    { note: message`${say.counted(all.length, 'logger')}: ${say.joined(', ', ...counts)}`, weightOf: ([, family]) => family.length },
+    { note: message`${say.pluralize(all.length, 'logger')}: ${say.joined(', ', ...counts)}`, weightOf: ([, family]) => family.length },
   );
 }
 
@@ -237,14 +238,14 @@ export function overrideSections(facts: PageFacts, resources: readonly Configure
     (resource.type === BROKER && !hasKey ? ofBrokers : own).push({ configured, values: shown.filter((last) => !isInherited(last)) });
     for (const last of shown.filter(isInherited)) inherited.push({ configured, values: [last] });
   }
-  const note = own.length + ofBrokers.length === 0 ? plain('no config was described or set') : noteOnEmpty(own, hasKey !== null);
+  const note = own.length + ofBrokers.length === 0 ? literal('no config was described or set') : noteOnEmpty(own, hasKey !== null);
   const perBroker = [...alike(facts, ofBrokers).map((same) => brokerSection(facts, same)), ...loggers.filter(({ rows }) => rows?.length)];
   const omitted = perBroker.splice(facts.style.maxRows).length;
   return [
     partSection(facts, hasKey ? 'Configs' : 'Overrides', own, note),
     partSection(facts, 'Inherited from the brokers', inherited, undefined, true),
     ...perBroker,
-    ...(omitted > 0 ? [{ title: 'Other brokers', note: message`${say.counted(omitted, 'more section')} with --full` }] : []),
+    ...(omitted > 0 ? [{ title: 'Other brokers', note: message`${say.pluralize(omitted, 'more section')} with --full` }] : []),
   ];
 }
 
@@ -253,9 +254,9 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
   const empty = parts.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
   if (empty.length === 0) return undefined;
   const partial = empty.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
-  const resources = message`${say.number(empty.length)} of ${say.counted(parts.length, 'resource')}`;
+  const resources = message`${say.number(empty.length)} of ${say.pluralize(parts.length, 'resource')}`;
   const whose =
-    partial === empty.length ? plain(partial === 1 ? 'its keys' : 'their keys') : message`the keys of ${say.number(partial)} of them`;
+    partial === empty.length ? literal(partial === 1 ? 'its keys' : 'their keys') : message`the keys of ${say.number(partial)} of them`;
   return say.joined(
     '; ',
     isForKey ? message`no matching key was seen for ${resources}` : message`no current override is known for ${resources}`,
@@ -300,7 +301,7 @@ function brokerSection(facts: PageFacts, same: NonEmpty<Part>): Section {
   const [{ values }] = same;
   const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
   const rows = values.filter((last) => !isWithheld(last)).map((last) => ({ last }));
-  const keys = say.joined(', ', ...values.filter(isWithheld).map(({ key }) => plain(visibleText(key))));
+  const keys = say.joined(', ', ...values.filter(isWithheld).map(({ key }) => literal(visibleText(key))));
   return indexTable(facts, 'Broker configs', rows, false, {
     note: values.length > 0 ? resourceNames(facts, same, false) : undefined,
     facts: [keys.length > 0 && message`set, but the broker withholds their values: ${keys}`],
@@ -317,13 +318,13 @@ function resourceNames({ model, style }: PageFacts, parts: NonEmpty<Part>, isBri
     each.type === BROKER && /^\d+$/.test(each.name)
       ? say.node(each.name)
       : isClusterDefault(each)
-        ? plain('(default for all)')
+        ? literal('(default for all)')
         : name(kind, each.name);
   const clusterId = clusterIdOf(model, server);
   const inCluster = (names: Message) => say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
-  if (all.length === 1 && isClusterDefault(resource)) return inCluster(plain('the default for all brokers'));
+  if (all.length === 1 && isClusterDefault(resource)) return inCluster(literal('the default for all brokers'));
   const isFull = !Number.isFinite(style.maxRows);
-  if (isBrief && all.length > 1 && !isFull) return inCluster(say.counted(all.length, noun));
+  if (isBrief && all.length > 1 && !isFull) return inCluster(say.pluralize(all.length, noun));
   const named = isFull || all.length <= MAX_NAMES + 1 ? all : all.slice(0, MAX_NAMES);
   const more = named.length < all.length ? message` and ${say.number(all.length - named.length)} more` : '';
   return inCluster(message`${say.plural(all.length, noun)} ${say.joined(', ', ...named.map(nameOf))}${more}`);

@@ -1,7 +1,7 @@
 import { groupBy, maxOf } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
@@ -44,8 +44,8 @@ function oldRecords(facts: PageFacts, configured: Configured): ConfigSymptom[] {
   if (oldest === undefined) return [];
   const sentences = [
     message`records with a timestamp ${say.duration(greatestAge)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
-    plain('a broker deletes only whole segments, and only when their newest record has expired'),
-    plain('a segment takes new records until it reaches segment.ms or segment.bytes'),
+    literal('a broker deletes only whole segments, and only when their newest record has expired'),
+    literal('a segment takes new records until it reaches segment.ms or segment.bytes'),
   ];
   return [{ keys: decidingConfigs.recordsOutliveRetention, sentences }];
 }
@@ -55,7 +55,7 @@ function misplacedKeys({ scope }: PageFacts, { resource }: Configured): ConfigSy
   const absent = resource.descriptions.flatMap(({ absentKeys, first, last }) => (scope.overlaps(first, last) ? absentKeys : []));
   return Array.from(groupBy(new Set(absent), (key) => misplacedText(resource.type, key))).flatMap(([reason, keys]) => {
     if (reason === null) return [];
-    const asked = message`a client asked for ${say.listed(keys.map(say.configKey))}, and got no value`;
-    return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${plain(reason)}`] };
+    const asked = message`a client asked for ${say.list(keys.map(say.configKey))}, and got no value`;
+    return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${literal(reason)}`] };
   });
 }

@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -46,7 +46,7 @@ function connectionColumns<Item>(facts: PageFacts, connectionsOf: (item: Item) =
     {
       heading: 'newly opened',
       of: (item) => connectionsOf(item).filter((each) => isOpenedIn(facts, each)).length,
-      ifSame: (_, item) => (connectionsOf(item).some((each) => isOpenedIn(facts, each)) ? null : plain('none newly opened')),
+      ifSame: (_, item) => (connectionsOf(item).some((each) => isOpenedIn(facts, each)) ? null : literal('none newly opened')),
     },
     counted('refused', 'refused'),
     counted('no answer', 'unanswered'),
@@ -97,7 +97,7 @@ export function connectionSection(facts: PageFacts, clients: readonly Client[], 
       weightOf: ([, all]) => all.length + (all.some((each) => isFailed(outcomeOf(facts, each))) ? ABNORMAL : 0),
       facts: [
         idle.length > 2 * byServer.length + 2 && message`the open ones had been silent for ${range(idle, say.duration)} at the end`,
-        unreached.length > 0 && message`Metadata advertised ${say.listed(unreached)} to it`,
+        unreached.length > 0 && message`Metadata advertised ${say.list(unreached)} to it`,
         ...byServer.flatMap(([server]) => offerSentences(facts, server)),
       ],
     },
@@ -111,6 +111,6 @@ export function offerSentences({ model }: PageFacts, server: Server): Sentences 
   return [
     offer &&
       missing.length > 0 &&
-      message`${say.listener(model, server)} offers ${say.counted(offer.versions.size, 'API')}, but not ${say.joined(', ', ...missing.map(say.api))}`,
+      message`${say.listener(model, server)} offers ${say.pluralize(offer.versions.size, 'API')}, but not ${say.joined(', ', ...missing.map(say.api))}`,
   ];
 }

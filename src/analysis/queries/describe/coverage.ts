@@ -2,7 +2,7 @@
 
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
@@ -16,7 +16,7 @@ import type { PageFacts } from './page-facts.ts';
 import { leaderMovesOfTopics } from './replica-sections.ts';
 
 /** What the whole capture lacks. */
-export const captureCaveats = oncePerCapture(({ model }) => unreadRows(model).map(({ explanation }) => plain(`${explanation}.`)));
+export const captureCaveats = oncePerCapture(({ model }) => unreadRows(model).map(({ explanation }) => literal(`${explanation}.`)));
 
 /** The host of all clients in the capture. Undefined if there are several, or if it is a loopback address. */
 function soleClientHost(facts: PageFacts): string | undefined {
@@ -58,7 +58,7 @@ function onlyFromPeersSentence({ model }: PageFacts, brokers: Message): Message 
 function noRequestSentence(facts: PageFacts, brokers: Message): Message {
   const unidentified = [...facts.clientsByBroker.keys()].filter(({ nodeId }) => nodeId === null);
   if (unidentified.length === 0) return message`the capture has no request to ${brokers}`;
-  const addresses = say.listed(unidentified.flatMap(({ servers }) => servers.map(say.server)));
+  const addresses = say.list(unidentified.flatMap(({ servers }) => servers.map(say.server)));
   return message`requests to ${brokers} may be missing: the capture doesn't show which broker is at ${addresses}`;
 }
 
@@ -88,9 +88,9 @@ export function leaderCaveats(facts: PageFacts, topics: readonly Topic[]): Sente
   const partitions = knownPartitionsOfTopics(facts, topics);
   const leaders = new Set(partitions.flatMap((partition) => facts.leaders.leadingBroker(partition) ?? []));
   const formerLeaders = leaderMovesOfTopics(facts, topics).flatMap(({ oldLeader }) => (leaders.has(oldLeader) ? [] : oldLeader));
-  if (leaders.size + formerLeaders.length === 0) return unknownBrokersCaveats(facts, plain('the partition leaders'));
+  if (leaders.size + formerLeaders.length === 0) return unknownBrokersCaveats(facts, literal('the partition leaders'));
   const mayHaveMorePartitions = (topic: Topic) => (facts.partitionCountOf(topic)?.value ?? Number.POSITIVE_INFINITY) > partitions.length;
-  if (leaders.size > 0 && topics.some(mayHaveMorePartitions)) return [plain('the capture may not show all partitions and their leaders')];
+  if (leaders.size > 0 && topics.some(mayHaveMorePartitions)) return [literal('the capture may not show all partitions and their leaders')];
   return [
     ...uncapturedBrokersCaveats(facts, [...leaders], withRole('partition leader')),
     ...uncapturedBrokersCaveats(facts, formerLeaders, withRole('former partition leader')),
@@ -98,7 +98,7 @@ export function leaderCaveats(facts: PageFacts, topics: readonly Topic[]): Sente
 }
 
 export function coordinatorCaveats(facts: PageFacts, coordinators: readonly Broker[]): Sentences {
-  if (coordinators.length === 0) return unknownBrokersCaveats(facts, plain("the group's coordinator"));
+  if (coordinators.length === 0) return unknownBrokersCaveats(facts, literal("the group's coordinator"));
   return uncapturedBrokersCaveats(facts, coordinators, withRole('coordinator'));
 }
 
@@ -106,12 +106,12 @@ export function coordinatorCaveats(facts: PageFacts, coordinators: readonly Brok
 export function clusterCaveats(facts: PageFacts, usages: PageFacts['usages']): Sentences {
   const clusterIds = new Set(usages.map(({ request }) => brokerAt(facts.model, request.server).clusterId));
   const brokers = facts.brokers.members.filter(({ clusterId }) => clusterIds.size === 0 || clusterIds.has(clusterId));
-  if (brokers.length === 0) return unknownBrokersCaveats(facts, plain('which brokers the cluster has'));
+  if (brokers.length === 0) return unknownBrokersCaveats(facts, literal('which brokers the cluster has'));
   return uncapturedBrokersCaveats(facts, brokers, say.brokers);
 }
 
 export function brokerCaveats(facts: PageFacts, broker: Broker): Sentences {
-  return uncapturedBrokersCaveats(facts, [broker], () => plain('this broker'));
+  return uncapturedBrokersCaveats(facts, [broker], () => literal('this broker'));
 }
 
 /** About the Produce and Fetch exchanges whose topics or records may not have been read. */
@@ -121,7 +121,7 @@ export function damageCaveat(usages: PageFacts['usages']): Message | false {
     groupBy(damagedUsages, ({ request }) => request.apiKey),
     ([apiKey, all]) => message`${say.number(sumOf(all, ({ damaged }) => damaged))} ${say.api(apiKey)}`,
   );
-  return counts.length > 0 && message`counts may be too low, since some exchanges can't be read whole: ${say.listed(counts)}`;
+  return counts.length > 0 && message`counts may be too low, since some exchanges can't be read whole: ${say.list(counts)}`;
 }
 
 /** About the topics that the capture has only by id, and that the page relates to a name: see {@link Topic.likely}. */

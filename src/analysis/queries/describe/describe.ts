@@ -1,6 +1,6 @@
 import type { Configured } from '../../../configs/last-values.ts';
 import type { DescribePage, DescribeRow } from '../../../contract/description.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
 import * as say from '../../findings/say.ts';
@@ -54,14 +54,14 @@ function unidentifiedBrokerPages(facts: PageFacts): DescribePage[] {
   if (brokers.length > 1)
     return [
       {
-        title: plain("The capture doesn't show the brokers' node ids"),
-        introduction: message`Name one of them by its address: ${say.listed(brokers.flatMap(({ servers }) => servers.map(say.server)))}.`,
+        title: literal("The capture doesn't show the brokers' node ids"),
+        introduction: message`Name one of them by its address: ${say.list(brokers.flatMap(({ servers }) => servers.map(say.server)))}.`,
         sections: [],
         related: brokers.map(brokerOption),
       },
     ];
   const page = subjectPage(facts, { ...NO_SUBJECTS, brokers });
-  const doubt = plain('This is the only broker in the capture. Its id was not seen, so it may not be the one that you asked for.');
+  const doubt = literal('This is the only broker in the capture. Its id was not seen, so it may not be the one that you asked for.');
   return [{ ...page, caveats: [doubt, ...(page.caveats ?? [])] }];
 }
 

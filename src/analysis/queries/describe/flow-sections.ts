@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, interned, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Loss } from '../../entities/losses.ts';
 import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
@@ -61,7 +61,7 @@ function rowsOf({ model, isFull }: PageFacts, flows: readonly Flow[], { about }:
   const nameOf = (service: Service<Flow>, { topic, group }: Flow) => {
     if (about === 'topic') return serviceCell(model, service, topic.name, group?.id);
     const hosts = unique(service.clients, ({ host }) => host);
-    return hosts.length > 1 ? say.counted(hosts.length, 'host') : say.host(service.clients[0].host);
+    return hosts.length > 1 ? say.pluralize(hosts.length, 'host') : say.host(service.clients[0].host);
   };
   return [...groupBy(flows, ({ topic }) => topic).values()].flatMap(
     (ofTopic) =>
@@ -89,7 +89,7 @@ const compressionColumn: Column<Flow> = {
   heading: 'compression',
   of({ codecs }) {
     const text = codecsText(codecs);
-    return text === null ? null : plain(text);
+    return text === null ? null : literal(text);
   },
   isExtra: true,
   ifSame: after('compression'),
@@ -145,7 +145,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
   const overdue = ({ oldestInFlight, inFlight }: UnconfirmedRecords) => (oldestInFlight && isOverdue(model, oldestInFlight) ? inFlight : 0);
   const idempotence = ({ instances }: FlowSum) => {
     const values = instances.flatMap(({ request }) => model.profiles.of(request.client)?.settings.get('enable.idempotence') ?? []);
-    return values.length > 0 ? plain(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
+    return values.length > 0 ? literal(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or ')) : null;
   };
   const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => scope.overlaps(retry.request.sentAt));
   return table(
@@ -182,7 +182,7 @@ export function writeSection(facts: PageFacts, title: string, view: FlowView): S
       compressionColumn,
     ],
     {
-      note: plain('counts of records, including retries'),
+      note: literal('counts of records, including retries'),
       weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL : 0),
       facts: [
         ...duplicates.map(duplicateSentence),
@@ -226,7 +226,7 @@ export function lossSection(facts: PageFacts, { flows, about }: FlowView): Secti
       { heading: 'missing on', of: ([{ missingAt }]) => say.broker(missingAt) },
     ],
     {
-      note: runs.length > 0 ? plain('acknowledged, but the later leader truncated or reused their offsets') : undefined,
+      note: runs.length > 0 ? literal('acknowledged, but the later leader truncated or reused their offsets') : undefined,
       weightOf: recordsOf,
       toneOf: () => 'bad',
     },
@@ -236,8 +236,8 @@ export function lossSection(facts: PageFacts, { flows, about }: FlowView): Secti
 function duplicateSentence({ records, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
   const outcome = isProven
     ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
-    : plain('one of the copies got no acknowledgement');
-  return message`${say.client(retry.request.client)} sent ${say.counted(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
+    : literal('one of the copies got no acknowledgement');
+  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
 }
 
 /** A client's own page has its transactions in its profile. */
@@ -260,7 +260,7 @@ function writeSentences({ request, recordsDeduplicated: again }: Flow, sent: Pag
   );
   return [
     again > 0 &&
-      message`${say.counted(again, 'record')} of ${who} got the offset of an earlier acknowledged batch, so the broker did not append ${again > 1 ? 'them' : 'it'}`,
+      message`${say.pluralize(again, 'record')} of ${who} got the offset of an earlier acknowledged batch, so the broker did not append ${again > 1 ? 'them' : 'it'}`,
     reused > 0 &&
       message`${reused === again ? 'all' : say.number(reused)} of those were new records, but had the sequence number of that earlier batch`,
   ];
@@ -289,7 +289,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
     { heading: 'of which discarded', of: discardedBy, isRare: true },
     { heading: 'of which read again', of: (flow) => shared(flow)?.deliveredAgain ?? rereadsOf(flow), isRare: true },
     // A broker names aborted transactions only to a consumer with read_committed.
-    { heading: 'of which aborted', of: ({ recordsAborted }) => (hasAborts ? (recordsAborted ?? plain('unknown')) : null) },
+    { heading: 'of which aborted', of: ({ recordsAborted }) => (hasAborts ? (recordsAborted ?? literal('unknown')) : null) },
   ];
   const inSeveral = unique(
     flows.filter((flow) => facts.groupsOf(flow).length > 1),
@@ -319,7 +319,7 @@ export function readSection(facts: PageFacts, title: string, view: FlowView): Se
       weightOf: ({ bytes }) => bytes,
       facts: [
         rows.some(discardedBy) &&
-          plain('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
+          literal('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
         inSeveral.length > 0 && message`a Fetch names no group, so the counts of ${say.clients(inSeveral)} are of several groups together`,
         ...flows.map((flow) => partialConsumerSentence(facts, flow)),
       ],
@@ -334,7 +334,7 @@ function partialConsumerSentence({ model, scope }: PageFacts, { request: { clien
   const indexes = (all: readonly Partition[]) =>
     message`${say.plural(all.length, 'partition')} ${numberRanges(all.map(({ index }) => index))}`;
   const reads = message`${say.clientOnHost(client)} fetches ${indexes(consumer.fetched)} of ${say.topic(topic)}`;
-  return message`${reads}, which has ${say.counted(topic.partitionCount ?? 0, 'partition')}, but not ${indexes(consumer.omitted)}`;
+  return message`${reads}, which has ${say.pluralize(topic.partitionCount ?? 0, 'partition')}, but not ${indexes(consumer.omitted)}`;
 }
 
 /** The records that a client read again, as in its profile. That covers the whole capture, so it is unknown for a time window. */

@@ -1,6 +1,6 @@
 import { groupBy, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -16,7 +16,7 @@ import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
-import { derived } from '../../model/model.ts';
+import { memoized } from '../../model/model.ts';
 import { lookup, usagesAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
@@ -51,7 +51,7 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
         of: orNotSeen(members, (member) => subscriptionOf(facts, facts.topicsOf(member))),
         isExtra: isImplied,
         ifUnseen: 'their subscriptions',
-        ifSame: isImplied ? () => plain('each subscribed to its assigned topics') : after('each subscribed to'),
+        ifSame: isImplied ? () => literal('each subscribed to its assigned topics') : after('each subscribed to'),
       },
       {
         heading: 'last assigned',
@@ -61,12 +61,12 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
       members.some(({ isNew }) => isNew) && { heading: 'joined', of: (member) => joinedText(facts, member) },
       {
         heading: 'at the end',
-        of: (member) => absenceOf(facts, member) ?? plain('member'),
-        ifSame: (_, member) => (absenceOf(facts, member) ? null : plain('all present at the end')),
+        of: (member) => absenceOf(facts, member) ?? literal('member'),
+        ifSame: (_, member) => (absenceOf(facts, member) ? null : literal('all present at the end')),
       },
     ],
     {
-      note: members.length === 0 ? plain('none seen') : undefined,
+      note: members.length === 0 ? literal('none seen') : undefined,
       weightOf: ({ end, fencedAt }) => (fencedAt ? 2 : Number(end === null)),
       facts: [
         ...memberSentences(facts, members),
@@ -99,7 +99,7 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
     seen.absent ? 'Members' : 'Other members',
     others,
     [
-      { heading: 'client', of: ({ clientId }) => (clientId ? name('client', clientId) : plain('(no id)')) },
+      { heading: 'client', of: ({ clientId }) => (clientId ? name('client', clientId) : literal('(no id)')) },
       { heading: 'host', of: ({ host }) => say.host(host), ifSame: after('all on') },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
       { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), ifSame: after('each subscribed to') },
@@ -114,14 +114,14 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
 
 /** Fills the gaps of a column. One without any value stays empty, so that it is left out. */
 function orNotSeen(members: readonly Member[], of: Column<Member>['of']): Column<Member>['of'] {
-  return members.some(of) ? (member) => of(member) ?? plain('not seen') : of;
+  return members.some(of) ? (member) => of(member) ?? literal('not seen') : of;
 }
 
 /** A member that is first seen late, and without a join, may have joined at a coordinator outside the capture. */
 export function joinedText(facts: PageFacts, { isNew, generation, request, sessionTimeoutMillis }: Member): Message {
   if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(request.sentAt)}`;
   const isEarly = elapsed(facts.model.capture.start, request.sentAt) <= sessionTimeoutMillis;
-  return isEarly ? plain('before the capture') : message`before ${facts.when(request.sentAt)}`;
+  return isEarly ? literal('before the capture') : message`before ${facts.when(request.sentAt)}`;
 }
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
@@ -156,10 +156,10 @@ function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List 
   const parts = byTopic
     .sort(([, one], [, other]) => other.length - one.length)
     .map(([topic, all]) => message`${topicName(topic)} [${numberRanges(all.map(({ index }) => index))}]`);
-  return listOf(parts) ?? plain('nothing');
+  return listOf(parts) ?? literal('nothing');
 }
 
-const departures = derived((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
+const departures = memoized((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
 
 /** Its coordinator redirected or disconnected it, so it may have gone on at a broker outside the capture. */
 export function isOutOfSight(facts: PageFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
@@ -204,7 +204,7 @@ function memberSentences(facts: PageFacts, members: readonly Member[]): Message[
       const who = say.clientOrCount(leaves.map(({ client }) => client));
       return message`${who} left${leaves.length > 1 ? message` ${say.times(leaves.length)}` : ''} with the reason ${say.quoted(reason)}`;
     }),
-    ...statuses.map((each) => message`the heartbeats of ${each.who} returned the status ${plain(each.name)}: ${say.quoted(each.detail)}`),
+    ...statuses.map((each) => message`the heartbeats of ${each.who} returned the status ${literal(each.name)}: ${say.quoted(each.detail)}`),
   ];
 }
 
@@ -227,7 +227,7 @@ export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Se
     rebalances,
     [
       { heading: 'began', of: ({ first }) => facts.when(first) },
-      { heading: 'generation', of: ({ generation }) => generation ?? plain('unfinished'), isNumber: true },
+      { heading: 'generation', of: ({ generation }) => generation ?? literal('unfinished'), isNumber: true },
       // Without a common SyncGroup, a member may get its partitions in a later heartbeat of the same epoch (KIP-848).
       quantityColumn(
         facts,

@@ -2,7 +2,7 @@ import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { capturePointText } from '../../../contract/capture-point.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers.ts';
@@ -40,7 +40,7 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const counts = Object.entries({ topic: topics, group: groups, client: clients, ...servers }).filter(([, all]) => all.length > 0);
   // With --key, or for a resource that has nothing but configs, the question is about configs alone.
   const isOfConfigs = facts.options.hasKey !== null || (isChosen && counts.length === 0);
-  const introduction = say.joined(', ', ...counts.map(([noun, all]) => say.counted(all.length, noun)));
+  const introduction = say.joined(', ', ...counts.map(([noun, all]) => say.pluralize(all.length, noun)));
   const findings = !isOfConfigs && findingSection(facts, isChosen ? subjects : null);
   const sections = [
     ...(findings ? [findings, isChosen ? errorSection(facts, subjects, findings) : otherFailureSection(facts)] : []),
@@ -49,14 +49,14 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];
   const point = capturePoint(facts.model);
-  const unconfirmedWrites = unconfirmedWriteRows(facts.scope).map(({ explanation }) => plain(explanation));
+  const unconfirmedWrites = unconfirmedWriteRows(facts.scope).map(({ explanation }) => literal(explanation));
   const trafficCaveats = [
     ...clusterCaveats(facts, facts.serverUsages),
     damageCaveat(facts.damagedUsages),
     ...guessedNameCaveats(facts.flows),
   ];
   return {
-    title: isChosen ? choiceTitle(resources, counts.length > 0) : plain(point ? `Overview ${capturePointText(point)}` : 'Overview'),
+    title: isChosen ? choiceTitle(resources, counts.length > 0) : literal(point ? `Overview ${capturePointText(point)}` : 'Overview'),
     introduction,
     captureNote: isOfConfigs ? undefined : soleClientHostNote(facts),
     caveats: [...captureCaveats(facts), ...sentences([...unconfirmedWrites, ...(isOfConfigs ? [] : trafficCaveats)])],
@@ -66,8 +66,8 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
 }
 
 function choiceTitle(resources: readonly Configured[], hasSubjects: boolean): Message {
-  if (hasSubjects) return plain('Several subjects match; name one for its page');
-  return say.listed(resources.map(({ resource }) => say.resource(codeName(resourceTypes, resource.type), resource.name)));
+  if (hasSubjects) return literal('Several subjects match; name one for its page');
+  return say.list(resources.map(({ resource }) => say.resource(codeName(resourceTypes, resource.type), resource.name)));
 }
 
 /** A list for each kind of subject. */
@@ -156,7 +156,7 @@ function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
   const usages = groupBy(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
-    return broker.isController ? say.joined(' ', plain('controller'), id) : (id ?? plain('id not seen'));
+    return broker.isController ? say.joined(' ', literal('controller'), id) : (id ?? literal('id not seen'));
   };
   return table(
     facts,

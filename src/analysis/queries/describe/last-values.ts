@@ -8,7 +8,7 @@ import { type ConfigOrigin, originOf } from '../../../protocol/schema/config-ver
 import { resourceTypes } from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { type ConfigOptions, resourceMembers, sourced } from '../config-members.ts';
 
@@ -68,7 +68,7 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
   };
 }
 
-const resourcesByName = derived((model) => groupBy(configuredResources(model), ({ resource }) => resource.name));
+const resourcesByName = memoized((model) => groupBy(configuredResources(model), ({ resource }) => resource.name));
 
 export function configsOf(
   { model }: Pick<Scope, 'model'>,

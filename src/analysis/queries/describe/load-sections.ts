@@ -1,6 +1,6 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
@@ -66,7 +66,7 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
       { heading: 'least free disk', of: ({ broker }) => size(leastFree(broker) ?? null), isNumber: true, isExtra: true },
     ],
     {
-      note: led > 0 ? message`the capture shows the ${say.plural(led, 'leader')} of ${say.counted(led, 'partition')}` : undefined,
+      note: led > 0 ? message`the capture shows the ${say.plural(led, 'leader')} of ${say.pluralize(led, 'partition')}` : undefined,
       weightOf: ({ broker, row }) =>
         broker === own || row.isListed === false ? ABNORMAL : Math.abs((row.leads ?? 0) - (row.preferredFor ?? 0)),
       facts: own ? [replicaSentence(facts, own), ...preferenceSentences(facts, own, all)] : [],
@@ -81,10 +81,10 @@ function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sente
   if (nodeId === null || listed === 0) return null;
   const held = brokers.held.get(broker) ?? [];
   const offline = held.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
-  const replicas = held.length === 0 ? plain('no replica') : say.counted(held.length, 'replica');
+  const replicas = held.length === 0 ? literal('no replica') : say.pluralize(held.length, 'replica');
   return say.joined(
     '; ',
-    message`${say.broker(broker)} holds ${replicas} of the ${say.counted(listed, 'partition')} whose replicas were seen`,
+    message`${say.broker(broker)} holds ${replicas} of the ${say.pluralize(listed, 'partition')} whose replicas were seen`,
     offline > 0 && message`${say.number(offline)} of its replicas ${offline === 1 ? 'is' : 'are'} offline`,
   );
 }

@@ -1,13 +1,13 @@
 import { groupBy, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, messageText, plain } from '../../../contract/message.ts';
+import { literal, type Message, message, messageText } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Group } from '../../entities/groups.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import type { Member } from '../../model/members.ts';
-import { derived } from '../../model/model.ts';
+import { memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { absenceOf, joinedText, memberNames } from './group-sections.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -16,7 +16,7 @@ import { ABNORMAL, after, table } from './table.ts';
 
 /** Heartbeats should be at most a third of the session timeout apart (`ConsumerConfig`), so half of it is no jitter. */
 const NOTABLE_SHARE_OF_SESSION = 0.5;
-const NONE = plain('none seen');
+const NONE = literal('none seen');
 
 /** When each member last sent a heartbeat, a Fetch and a commit. A consumer that hangs still sends heartbeats, but neither of the others. */
 export function memberActivitySection(facts: PageFacts, group: Group): Section {
@@ -61,14 +61,14 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           );
         }),
         rows.some(({ fetch }) => fetch?.isShared) &&
-          plain('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),
+          literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),
       ],
     },
   );
 }
 
 /** The member that took each member's place in its client. A client that has several members at once has no entries. */
-const successors = derived((model) => {
+const successors = memoized((model) => {
   const next = new Map<Member, Member | undefined>();
   for (const all of groupBy(model.groups.members(), ({ lastRequest }) => lastRequest.client).values()) {
     const isSequence = all.every(({ request }, at) => !isAfter(all[at - 1]?.lastRequest.sentAt ?? request.sentAt, request.sentAt));

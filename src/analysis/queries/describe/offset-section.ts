@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -45,7 +45,7 @@ export function offsetSection(
   if (all.length === 0) return { title: 'Offsets', absent: 'offsets' };
   const nameOf = clientNames(all.flatMap(({ owners }) => owners ?? []));
   const nobodyIn = (group: Group | null) =>
-    plain(
+    literal(
       group && facts.scope.filter?.options.until === undefined && showsAllMembers(facts.model, group) ? 'nobody' : 'nobody in the capture',
     );
   const rows = groupByFields(
@@ -90,12 +90,12 @@ export function offsetSection(
     {
       note: say.joined(
         '; ',
-        rows.some(({ indexes, lag }) => indexes.length > 1 && lag?.value) && plain('the values are those of each partition'),
+        rows.some(({ indexes, lag }) => indexes.length > 1 && lag?.value) && literal('the values are those of each partition'),
         clients !== null &&
           groups.some((group) => facts.membersOf(group).length > 1) &&
-          plain('commits and lag are those of the whole group'),
-        unique(all, ({ partition }) => partition.topic).some(hasTransactions) && plain('offsets also count transaction markers'),
-        isShared && rows.some(({ lag }) => lag) && plain("the lag is the broker's report, and leaves out the records that are done"),
+          literal('commits and lag are those of the whole group'),
+        unique(all, ({ partition }) => partition.topic).some(hasTransactions) && literal('offsets also count transaction markers'),
+        isShared && rows.some(({ lag }) => lag) && literal("the lag is the broker's report, and leaves out the records that are done"),
       ),
       weightOf: ({ lag, writtenSince, owners }) => (lag?.value ?? 0) + writtenSince + (owners?.length === 0 ? ABNORMAL : 0),
       facts: [
@@ -105,9 +105,9 @@ export function offsetSection(
           all.flatMap(({ readings }) => readings),
           clients === null ? 'group' : 'client',
         ),
-        rows.some(isWaitOpen) && plain('a lag in time with "≥" counts only the time for which the capture watched the record wait'),
+        rows.some(isWaitOpen) && literal('a lag in time with "≥" counts only the time for which the capture watched the record wait'),
         markers > 0 &&
-          message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes at least'} ${say.counted(markers, 'transaction marker')}, which no application receives`,
+          message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes at least'} ${say.pluralize(markers, 'transaction marker')}, which no application receives`,
         !isShared &&
           all.every(({ position }) => position === undefined) &&
           rows.some(({ lastRecord }) => lastRecord !== null) &&

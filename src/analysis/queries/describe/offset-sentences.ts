@@ -115,7 +115,7 @@ function unknownLagSentences(offsets: readonly CommittedOffset[]): Sentences {
 }
 
 function likewise({ length }: readonly unknown[]): Message {
-  return length > 1 ? message` (and ${say.counted(length - 1, 'more time')}, in this or other partitions)` : [];
+  return length > 1 ? message` (and ${say.pluralize(length - 1, 'more time')}, in this or other partitions)` : [];
 }
 
 function rewindSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {

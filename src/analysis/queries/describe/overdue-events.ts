@@ -62,6 +62,8 @@ function requestEvents(
   if (all.length === 0) return [];
   const span = spanOf(all.map(({ request }) => request.sentAt));
   const brokers = say.brokers(all.map(({ request }) => brokerAt(model, request.server)));
-  const apis = say.listed(all.map(({ request }) => say.api(request.apiKey)));
-  return [{ ...span, weight: all.length, text: () => text(message`${say.counted(all.length, 'request')} to ${brokers} (${apis})`, span) }];
+  const apis = say.list(all.map(({ request }) => say.api(request.apiKey)));
+  return [
+    { ...span, weight: all.length, text: () => text(message`${say.pluralize(all.length, 'request')} to ${brokers} (${apis})`, span) },
+  ];
 }

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { type Message, plain } from '../../../contract/message.ts';
+import { literal, type Message } from '../../../contract/message.ts';
 import { type Instant, isoTime } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -250,6 +250,6 @@ export class PageFacts {
   /** `15:24:18`, `15:24:18 to 15:24:42` */
   when(first: Instant | null, last = first): Message {
     const times = [first, last].map((at) => this.style.clock(at && isoTime(at)));
-    return plain([...new Set(times)].join(' to '));
+    return literal([...new Set(times)].join(' to '));
   }
 }

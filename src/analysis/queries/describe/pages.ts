@@ -5,7 +5,7 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { nearest } from '../../../base/text/nearest.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import { serviceKey, serviceName } from '../../../contract/service-name.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -100,7 +100,7 @@ function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Sub
   const hasOnlyErrors = !findings.rows?.length && Boolean(errors.rows?.length);
   return [
     hasOnlyErrors
-      ? { ...findings, note: plain('none of the known faults matched, but see the errors and closed connections below') }
+      ? { ...findings, note: literal('none of the known faults matched, but see the errors and closed connections below') }
       : findings,
     errors,
     changeSection(facts, { ...subjects, ...used, brokers: subjects.brokers }),
@@ -120,7 +120,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   const groups = [...new Set([...flows.flatMap((flow) => facts.groupsOf(flow)), ...offsets.map(({ group }) => group)])];
   const introduction = say.joined(
     ', ',
-    quantityText(facts, facts.partitionCountOf(topic), (count) => say.counted(count, 'partition')),
+    quantityText(facts, facts.partitionCountOf(topic), (count) => say.pluralize(count, 'partition')),
     replicas.length > 0 && message`${range(replicas, say.number)} ${replicas.every((count) => count === 1) ? 'replica' : 'replicas'}`,
     id !== null && !isUnnamed && message`topic id ${name('topic', id)}`,
   );
@@ -130,7 +130,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
         unique(clientOffsetsInTopics(facts, [topic.likely]), ({ partition }) => partition.likely),
         (partition) => growthOf(facts, partition),
       );
-  const unseenWriters = { title: 'Writers', note: message`not in the capture, though the log grew by ${say.counted(growth, 'offset')}` };
+  const unseenWriters = { title: 'Writers', note: message`not in the capture, though the log grew by ${say.pluralize(growth, 'offset')}` };
   return {
     title: say.topic(topic),
     introduction,
@@ -172,7 +172,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
   const withPollInterval = clients.filter((client) => sendsPollInterval(model, client));
   const withoutPollInterval = clients.filter((client) => !sendsPollInterval(model, client));
   const limits = (what: string, millis: readonly number[]) =>
-    millis.length > 0 && message`${plain(what)} ${say.listed(millis.map(say.duration))}`;
+    millis.length > 0 && message`${literal(what)} ${say.list(millis.map(say.duration))}`;
   const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms', of = clients) =>
     of.flatMap((client) => model.profiles.of(client)?.settings.get(key) ?? []).map(Number);
   const configured = configsOf(facts, GROUP, group.id, group.clusterId);
@@ -181,7 +181,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
   const isOnlyDescribed = configured !== undefined && members.length + offsets.length === 0 && !facts.descriptionOf(group)?.members.length;
   const introduction = say.joined(
     ', ',
-    protocols.length > 0 && plain(`${protocols.join(' and ')} protocol`),
+    protocols.length > 0 && literal(`${protocols.join(' and ')} protocol`),
     assignor !== null && message`assignor ${name('text', assignor)}`,
     // In the newer protocols, the broker decides the session timeout.
     protocols.join() === 'classic' && limits('session timeout', declared('session.timeout.ms')),
@@ -245,7 +245,7 @@ function onlyDescribedNote(facts: PageFacts, { id }: Group): Message {
     id,
     facts.visit(others).filter((other) => other !== id),
   );
-  const note = plain('No member or offset was seen. Brokers describe the configs of any group id, even if there is no such group.');
+  const note = literal('No member or offset was seen. Brokers describe the configs of any group id, even if there is no such group.');
   return say.joined(' ', note, similar !== null && message`The capture also has ${say.group({ id: similar })}.`);
 }
 
@@ -277,7 +277,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
     about: isDivided ? 'services' : clients.length > 1 ? 'clients' : 'client',
   } as const;
   const has = (wanted: Flow['role']) => flows.some(({ role }) => role === wanted);
-  const where = hosts.length > 2 ? say.counted(hosts.length, 'host') : say.listed(hosts.map(say.host));
+  const where = hosts.length > 2 ? say.pluralize(hosts.length, 'host') : say.list(hosts.map(say.host));
   const server = usages[0]?.request.server;
   const introduction = say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages));
   const isAtCapturePoint = capturedBroker(model) !== null && hosts.every((host) => onlyBrokerOf(model, { host }) === null);
@@ -318,9 +318,9 @@ function clientTitle({ model }: PageFacts, clients: Subjects['clients'], where: 
 
 function withoutFlows(usages: PageFacts['usages']): Section {
   const title = 'Writes and reads';
-  if (usages.length === 0) return { title, note: plain('unknown, since none of its requests could be read') };
+  if (usages.length === 0) return { title, note: literal('unknown, since none of its requests could be read') };
   const isUnreadable = usages.some(({ request, damaged }) => damaged > 0 && recordApis.has(request.apiKey));
-  return isUnreadable ? { title, note: plain('unknown, since their topics could not be read') } : { title, absent: 'writes or reads' };
+  return isUnreadable ? { title, note: literal('unknown, since their topics could not be read') } : { title, absent: 'writes or reads' };
 }
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {

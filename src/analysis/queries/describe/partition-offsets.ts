@@ -1,5 +1,5 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
@@ -76,7 +76,7 @@ export function isWaitOpen({ lag, seconds }: Lag): boolean {
 }
 
 function waitText(facts: PageFacts, item: Lag): Message | null {
-  const text = quantityText(facts, item.seconds, (value) => (value < 1 ? plain('< 1 s') : say.duration(value * 1000)));
+  const text = quantityText(facts, item.seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
   return text && isWaitOpen(item) ? message`${text}, maybe far more` : text;
 }
 

@@ -1,7 +1,7 @@
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { OTHER_FAILURES, type Section } from '../../../contract/description.ts';
 import { isSecurityRisk } from '../../../contract/findings.ts';
-import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import { routineLine } from '../../../contract/routine.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { brokersOf, countResponses, type Failure, type FailurePart } from '../../entities/failures.ts';
@@ -75,7 +75,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
   const own = findingsAbout(facts, subjects, used);
   const found = (facts.style.listsAllFindings ? own : foldedFindings(own, facts.scope, facts.options.packets)).filter(isListed);
   if (found.length === 0)
-    return { title: 'Findings', note: plain('none, which does not rule out a problem: only known faults are checked') };
+    return { title: 'Findings', note: literal('none, which does not rule out a problem: only known faults are checked') };
   const routineOf = ({ wording }: Found) => (facts.style.listsAllFindings ? null : wording.routine);
   const lines = found.filter((each) => routineOf(each) === null).map((each) => findingLine(facts, each));
   const routine = routineLine(found.map(routineOf).filter((event) => event !== null));
@@ -84,11 +84,11 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
     'Findings',
     routine === null ? lines : [...lines, { mark: '•', words: routine } as const],
     [
-      { heading: '', of: ({ mark }) => plain(mark) },
+      { heading: '', of: ({ mark }) => literal(mark) },
       { heading: '', of: ({ words }) => words },
     ],
     {
-      note: facts.scope.filter ? plain('each is judged on the whole capture') : plain('with the times at which the capture shows them'),
+      note: facts.scope.filter ? literal('each is judged on the whole capture') : literal('with the times at which the capture shows them'),
       prose: true,
       weightOf: ({ mark }) => FINDING_WEIGHTS[mark],
       toneOf: ({ mark }) => (mark === '✖' ? 'bad' : undefined),
@@ -147,7 +147,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects, findings: Sec
   ];
   const title = 'Errors and closed connections';
   if (events.length === 0 && onlyCapturedSide(facts.model) === 'requests')
-    return { title: 'Errors', note: plain('unknown, since the capture has no responses') };
+    return { title: 'Errors', note: literal('unknown, since the capture has no responses') };
   // The model keeps no failure for an error that is a normal step of the protocol.
   if (events.length + routine.length === 0) return { title, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
   const note = message`not listed, since ${reason}: ${say.joined(', ', ...routine)}`;
@@ -160,7 +160,9 @@ function shrunkListings(facts: PageFacts, { clients }: Subjects): Event[] {
     const { first, latest } = facts.details.requests.listings.get(client) ?? {};
     if (!first || !latest || latest.topics * 2 > first.topics) return [];
     const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.request.answeredAt)}`;
-    const text = () => [message`Metadata for all topics listed ${say.counted(latest.topics, 'topic')} to ${say.client(client)}; ${before}`];
+    const text = () => [
+      message`Metadata for all topics listed ${say.pluralize(latest.topics, 'topic')} to ${say.client(client)}; ${before}`,
+    ];
     return first === latest ? [] : { first: latest.request.answeredAt, last: latest.request.answeredAt, weight: 1, text };
   });
 }
@@ -193,9 +195,9 @@ function errorHeadline(model: Model, subjects: Subjects, failures: NonEmpty<Fail
     ' ',
     say.api(request.apiKey),
     details.apiVersion !== null && message`v${details.apiVersion}`,
-    resources.length > 0 && message`of ${say.listed(resources)}`,
+    resources.length > 0 && message`of ${say.list(resources)}`,
   );
-  const responses = say.counted(countResponses(failures), 'response');
+  const responses = say.pluralize(countResponses(failures), 'response');
   const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(model, failures))}`;
   return message`${say.error(code)} for ${requestText}: ${responses}${senders}${recipients(subjects, failures)}`;
 }
@@ -205,8 +207,8 @@ function refusedRecordsSentence(failures: NonEmpty<Failure>): Message | false {
   const [records, responses] = [sumOf(failures, (failure) => failure.records), countResponses(failures)];
   if (records === 0 || records === responses) return false;
   return responses === 1
-    ? message`it refused ${say.counted(records, 'record')}`
-    : message`they refused ${say.counted(records, 'record')}, including any retries`;
+    ? message`it refused ${say.pluralize(records, 'record')}`
+    : message`they refused ${say.pluralize(records, 'record')}, including any retries`;
 }
 
 function errorSentences({ model, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
@@ -216,7 +218,9 @@ function errorSentences({ model, details: log, end }: PageFacts, subjects: Subje
   const [sentRequest, ...otherRequests] = unique(failures, (failure) => log.requests.failed.get(failure.request.sentAt)).filter(
     (each) => each !== undefined,
   );
-  const fields = details.fields.map(([field, value]) => message`${plain(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
+  const fields = details.fields.map(
+    ([field, value]) => message`${literal(field)} ${typeof value === 'number' ? value : say.quoted(value)}`,
+  );
   const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
   const [explanation, hint] = [refusal && explainRefusal(model, refusal), hintOf(model, first, spanOf(failures).last)];
   const probableCause = explanation?.probableCause || hint?.probableCause;
@@ -224,9 +228,9 @@ function errorSentences({ model, details: log, end }: PageFacts, subjects: Subje
   return [
     errorHeadline(model, subjects, failures),
     refusedRecordsSentence(failures),
-    messages.length > 0 && message`the broker said ${say.listed(messages)}`,
+    messages.length > 0 && message`the broker said ${say.list(messages)}`,
     ...loginSentences(model, first),
-    fields.length > 0 && message`the request had ${say.listed(fields)}`,
+    fields.length > 0 && message`the request had ${say.list(fields)}`,
     acl && message`the request needs ${aclMessage(acl)}`,
     acl && furtherAclSentence(first.request.apiKey, acl),
     ...(explanation?.sentences ?? []),
@@ -245,7 +249,7 @@ function loginSentences({ logins }: Model, { details: { login, hasOtherNonce } }
   const software = accepted?.software ? message` (${say.quoted(`${accepted.software.name} ${accepted.software.version}`)})` : [];
   return [
     message`the login was by ${typed('text', login.mechanism, login.mechanism)}${login.user === null ? '' : message` as user ${typed('user', login.user)}`}`,
-    hasOtherNonce && plain('the SCRAM nonce that the client sent back differs from the one that it got'),
+    hasOtherNonce && literal('the SCRAM nonce that the client sent back differs from the one that it got'),
     accepted &&
       message`${say.client(accepted.request.client)}${software} logged in as that user by ${typed('text', accepted.mechanism ?? '?', accepted.mechanism ?? '?')}`,
   ];

@@ -3,7 +3,7 @@ import { meaningOf } from '../../../base/text/config-values.ts';
 import type { ResourceDescription } from '../../../configs/facts.ts';
 import { defaultOf, keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, messageOf, plain } from '../../../contract/message.ts';
+import { literal, type Message, message, messageOf } from '../../../contract/message.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
@@ -26,11 +26,11 @@ export interface Profiled {
 
 /** The clients' software, principals and SASL mechanisms. */
 export function identityOf({ model }: PageFacts, profiles: readonly Profiled[]): Message[] {
-  const software = profiles.flatMap(({ row }) => row.software ?? []).map((each) => plain(`${each.name} ${each.version}`));
+  const software = profiles.flatMap(({ row }) => row.software ?? []).map((each) => literal(`${each.name} ${each.version}`));
   const principals = profiles.flatMap(({ client }) => model.profiles.of(client)?.principals ?? []).map(loginOf);
   const mechanisms = profiles.map(({ row }) => messageOf(row.configs, 'sasl.mechanism')).filter((each) => each !== null);
-  const logins = principals.length === 0 && profiles.length > 0 ? [plain('principal not seen')] : principals;
-  return [software, logins, mechanisms].filter(({ length }) => length > 0).map(say.listed);
+  const logins = principals.length === 0 && profiles.length > 0 ? [literal('principal not seen')] : principals;
+  return [software, logins, mechanisms].filter(({ length }) => length > 0).map(say.list);
 }
 
 function loginOf(principal: string): Message {
@@ -61,14 +61,14 @@ export function serviceSection(facts: PageFacts, services: readonly Service<Clie
       {
         heading: 'hosts',
         of: ({ clients }) =>
-          say.listed(
+          say.list(
             clients.map(({ host }) => say.host(host)),
             1,
           ),
       },
     ],
     {
-      note: plain('told apart by the group of each host, or else by the topic that it writes to'),
+      note: literal('told apart by the group of each host, or else by the topic that it writes to'),
       prose: true,
       weightOf: ({ clients }) => clients.length,
     },
@@ -100,10 +100,10 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
       { heading: '', of: ({ lines }) => say.joined(' ', ...lines.map(textOf)) },
     ],
     {
-      note: facts.scope.filter && rows.length > 0 ? plain('over the whole capture') : undefined,
+      note: facts.scope.filter && rows.length > 0 ? literal('over the whole capture') : undefined,
       prose: profiles.length > 1,
       weightOf: ({ lines: [line], isFirst }) => Number(line.isUnusual) + 2 * Number(isFirst),
-      facts: [describedSentence(facts, clients), otherClients > 0 && message`left out: ${say.counted(otherClients, 'more client')}`],
+      facts: [describedSentence(facts, clients), otherClients > 0 && message`left out: ${say.pluralize(otherClients, 'more client')}`],
       toneOf: ({ lines: [line] }) => (line.isUnusual ? 'notable' : undefined),
     },
   );
@@ -134,7 +134,7 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
   const all = profiles.flatMap(({ client, row }) =>
     Object.entries(row.configs).map(([key, value]): Setting => ({ client, row, key, value, byDefault: defaultOf(row, key) })),
   );
-  if (all.length === 0) return { title: 'Settings', note: plain('not seen') };
+  if (all.length === 0) return { title: 'Settings', note: literal('not seen') };
   const { isFull } = facts;
   const byKey = [...groupBy(all, ({ key }) => key).values()].filter(([{ key }]) => isFull || !isShownElsewhere(key));
   const shown = byKey.filter((same) => isFull || !same.every((each) => isDefault(each) && each.value === same[0].value));
@@ -143,29 +143,29 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
     .sort((one, other) => rankOf(other) - rankOf(one))
     .flatMap((same) => groupByFields(same, ({ row, key, value, byDefault }) => [keyInLibrary(row, key), value, byDefault]));
   const [library, ...otherLibraries] = unique(all, ({ row }) => libraryOf(row)?.name);
-  const whose = plain(otherLibraries.length > 0 ? "their libraries'" : `${library}'s`);
+  const whose = literal(otherLibraries.length > 0 ? "their libraries'" : `${library}'s`);
   const hidden = byKey.length - shown.length;
   const nameOf = namesOnOwnPage(profiles.map(({ client }) => client));
   const clientsOf = (same: NonEmpty<Setting>) =>
-    same.length === profiles.length ? plain('all') : listOf(same.map(({ client }) => nameOf(client)));
+    same.length === profiles.length ? literal('all') : listOf(same.map(({ client }) => nameOf(client)));
   return table(
     facts,
     'Settings',
     rows,
     [
-      { heading: 'key', of: ([{ row, key }]) => plain(keyInLibrary(row, key)) },
+      { heading: 'key', of: ([{ row, key }]) => literal(keyInLibrary(row, key)) },
       { heading: 'value', of: ([{ row, key, value }]) => withMeaning(key, value, messageOf(row.configs, key) ?? []) },
       {
         heading: otherLibraries.length > 0 ? "its library's default" : `${library}'s default`,
-        of: ([{ key, byDefault }]) => (byDefault === null ? null : withMeaning(key, byDefault, plain(byDefault))),
+        of: ([{ key, byDefault }]) => (byDefault === null ? null : withMeaning(key, byDefault, literal(byDefault))),
       },
       rows.some(({ length }) => length < profiles.length) && { heading: 'clients', of: clientsOf },
     ],
     {
       note: say.joined(
         '; ',
-        library === undefined && otherLibraries.length === 0 && plain('the library and its defaults are not known'),
-        hidden > 0 && message`${say.counted(hidden, shown.length > 0 ? 'other setting' : 'setting')} at ${whose} defaults`,
+        library === undefined && otherLibraries.length === 0 && literal('the library and its defaults are not known'),
+        hidden > 0 && message`${say.pluralize(hidden, shown.length > 0 ? 'other setting' : 'setting')} at ${whose} defaults`,
       ),
       weightOf: rankOf,
       toneOf: ([setting]) => (isChanged(setting) ? 'notable' : isDefault(setting) ? 'muted' : undefined),
@@ -175,5 +175,5 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
 
 function withMeaning(key: string, value: string, text: Message): Message {
   const meaning = meaningOf(key, value);
-  return meaning === '' ? text : message`${text} (${plain(meaning)})`;
+  return meaning === '' ? text : message`${text} (${literal(meaning)})`;
 }

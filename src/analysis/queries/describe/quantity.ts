@@ -1,4 +1,4 @@
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import * as say from '../../findings/say.ts';
 
 /** The part of a page's facts that formats an ISO time. */
@@ -34,13 +34,13 @@ export function quantityText(
   const { bound, partitions, asOf } = quantity;
   return say.joined(
     ' ',
-    bound && plain(bound === 'lower' ? '≥' : '≤'),
+    bound && literal(bound === 'lower' ? '≥' : '≤'),
     text,
-    !!asOf && plain(`at ${style.clock(asOf)}`),
-    partitions?.all === null && message`(${say.counted(partitions.known, 'partition')} seen)`,
+    !!asOf && literal(`at ${style.clock(asOf)}`),
+    partitions?.all === null && message`(${say.pluralize(partitions.known, 'partition')} seen)`,
     !!partitions?.all &&
       partitions.known < partitions.all &&
-      message`(${say.number(partitions.known)} of ${say.counted(partitions.all, 'partition')} seen)`,
+      message`(${say.number(partitions.known)} of ${say.pluralize(partitions.all, 'partition')} seen)`,
   );
 }
 

@@ -1,5 +1,5 @@
 import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -74,17 +74,17 @@ function kindOf(began: Reading['began']): string | null {
 /** `32`, `0 (earliest)` */
 export function firstOffsetText(began: Reading['began']): Message | null {
   const kind = kindOf(began);
-  return began && message`${began.offset}${kind === null ? '' : plain(` (${kind})`)}`;
+  return began && message`${began.offset}${kind === null ? '' : literal(` (${kind})`)}`;
 }
 
 /** `before the capture`, `at offset 100`, `at the committed offsets (12 to 90)` */
 export function beginningText(beginnings: readonly Reading['began'][]): Message | null {
   const all = beginnings.filter((began) => began !== null);
   const started = all.filter(({ reason }) => reason !== 'already reading');
-  if (started.length === 0) return all.length > 0 ? plain('before the capture') : null;
+  if (started.length === 0) return all.length > 0 ? literal('before the capture') : null;
   const offsets = unique(started, ({ offset }) => offset);
   const [noun, values] = [say.plural(offsets.length, 'offset'), range(offsets, (value) => message`${value}`)];
   const kinds = unique(started, kindOf).filter((kind) => kind !== null);
-  const where = kinds.length > 0 ? message`the ${plain(kinds.join(' or '))} ${noun} (${values})` : message`${noun} ${values}`;
+  const where = kinds.length > 0 ? message`the ${literal(kinds.join(' or '))} ${noun} (${values})` : message`${noun} ${values}`;
   return message`${started.length < all.length ? 'partly ' : ''}at ${where}`;
 }

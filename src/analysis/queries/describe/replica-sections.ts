@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, interned, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Broker } from '../../entities/brokers.ts';
@@ -16,7 +16,7 @@ import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
 import { ABNORMAL, after, type Column, millis, name, nodeIds, numberList, offset, table } from './table.ts';
 
-const DELAY_NOTE = plain('"delay" is the median time until the follower confirms a write; acks=all waits for the ISR');
+const DELAY_NOTE = literal('"delay" is the median time until the follower confirms a write; acks=all waits for the ISR');
 
 /** The columns for a row of replicas that have one follower and one leader. */
 function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs']): Column<NonEmpty<Replica>>[] {
@@ -70,7 +70,7 @@ export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
     .filter(({ row }) => row.fetchOffset !== null || row.delayMs !== null)
     .map((replica): NonEmpty<Replica> => [replica]);
   const stateOf = ({ isInSync, isAdding }: Replica['row']) =>
-    isInSync ? plain('yes') : isAdding ? plain('being added') : isInSync === null ? null : plain('no');
+    isInSync ? literal('yes') : isAdding ? literal('being added') : isInSync === null ? null : literal('no');
   return table(
     facts,
     'Followers',
@@ -78,7 +78,7 @@ export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
     [
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}`, isName: true },
       { heading: 'broker', of: ([{ row }]) => say.node(row.broker), ifSame: after('on broker') },
-      { heading: 'in sync', of: ([{ row }]) => stateOf(row), ifSame: (_, [{ row }]) => (row.isInSync ? plain('all in sync') : null) },
+      { heading: 'in sync', of: ([{ row }]) => stateOf(row), ifSame: (_, [{ row }]) => (row.isInSync ? literal('all in sync') : null) },
       { heading: 'fetch offset', of: ([{ row }]) => offset(row.fetchOffset), isNumber: true },
       ...progressColumns(facts, ([{ row }]) => row.delayMs),
     ],
@@ -122,7 +122,7 @@ export function leaderChangeSection(facts: PageFacts, topic: Topic): Section {
       { heading: 'first seen', of: ([{ first }]) => facts.when(first) },
       { heading: 'partition', of: (same) => numberList(same.map(({ partition }) => partition.index)) },
       { heading: 'from', of: ([{ oldLeader }]) => say.broker(oldLeader) },
-      { heading: 'to', of: ([{ newLeader }]) => (newLeader ? say.broker(newLeader) : plain('no leader')) },
+      { heading: 'to', of: ([{ newLeader }]) => (newLeader ? say.broker(newLeader) : literal('no leader')) },
       { heading: 'leader epoch', of: ([{ to }]) => offset(to.leaderEpoch), isNumber: true },
     ],
   );
@@ -154,7 +154,7 @@ export function reassignmentSection(facts: PageFacts, topic: Topic): Section {
         ifSame: after('follower throttle'),
       },
     ],
-    { note: running.length > 0 ? plain('not seen to end') : undefined },
+    { note: running.length > 0 ? literal('not seen to end') : undefined },
   );
 }
 
@@ -178,6 +178,6 @@ function throttles(facts: PageFacts, topic: Topic) {
       const rate = configValue(BROKER, `${nodeId}`, key) ?? configValue(BROKER, '', key);
       return rate === null ? [] : [message`${name('value', rate)} B/s ${where}${throttled === null ? ', if the topic is throttled' : ''}`];
     });
-    return texts.length === 0 ? null : say.listed(texts);
+    return texts.length === 0 ? null : say.list(texts);
   };
 }

@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -12,7 +12,7 @@ import { requestsOverdue } from '../../inference/brokers/waits.ts';
 import { type ApiCounts, apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
-import { derived } from '../../model/model.ts';
+import { memoized } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import { missingResponses } from '../../model/requests.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
@@ -57,7 +57,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
     'Requests',
     byApi.sort((one, other) => other.requests - one.requests),
     [
-      { heading: 'API', of: ({ apiKey, versions }) => message`${say.api(apiKey)} v${plain(versions.join())}` },
+      { heading: 'API', of: ({ apiKey, versions }) => message`${say.api(apiKey)} v${literal(versions.join())}` },
       { heading: 'count', of: ({ requests }) => requests },
       isOfClient && { heading: 'p50 interval', of: ({ interval }) => millis(interval), isNumber: true },
       { heading: 'p50 latency', of: ({ latency }) => millis(latency?.p50), isNumber: true },
@@ -71,7 +71,7 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
     {
       note:
         isOfClient && usages.length > byApi.length && byApi.some(({ interval }) => interval)
-          ? plain('intervals are per broker')
+          ? literal('intervals are per broker')
           : undefined,
       weightOf: ({ requests, unanswered }) => requests + (unanswered > 0 ? ABNORMAL : 0),
       facts: isOfClient ? behaviourSentences(facts, usages) : [],
@@ -88,7 +88,7 @@ function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
   };
 }
 
-const overdueByClient = derived((model) => groupBy(requestsOverdue(model), ({ client }) => client));
+const overdueByClient = memoized((model) => groupBy(requestsOverdue(model), ({ client }) => client));
 
 /** The overdue requests with the client, server and API of this one. */
 function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: RequestInfo): number {
@@ -166,7 +166,7 @@ function hostsCell(clients: NonEmpty<Client>): Message {
 function clientsOrServices({ model, style }: PageFacts, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]) {
   const single = (client: Client) => ({
     clients: [client] as NonEmpty<Client>,
-    cell: () => (client.id ? name('client', client.id) : plain('(no id)')),
+    cell: () => (client.id ? name('client', client.id) : literal('(no id)')),
   });
   if (clients.length <= style.maxRows) return clients.map(single);
   return groupByFields(clients, (client) => [outweighingApi(usagesOf(client))])

@@ -1,6 +1,6 @@
 import type { Section } from '../../../contract/description.ts';
 import { amountText, LOAD_TITLE, leadingShares, loadNote, measureNames, shareText } from '../../../contract/load-row.ts';
-import { messageOf, plain } from '../../../contract/message.ts';
+import { literal, messageOf } from '../../../contract/message.ts';
 import * as say from '../../findings/say.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { loadRows } from '../load.ts';
@@ -14,12 +14,12 @@ export function shareSection(scope: Scope): Section {
     LOAD_TITLE,
     rows,
     [
-      { heading: 'load', of: ({ measure }) => plain(measureNames[measure]) },
-      { heading: 'share', of: (row) => plain(shareText(row)), isNumber: true },
-      { heading: 'amount', of: ({ measure, amount }) => plain(amountText(measure, amount)), isNumber: true },
+      { heading: 'load', of: ({ measure }) => literal(measureNames[measure]) },
+      { heading: 'share', of: (row) => literal(shareText(row)), isNumber: true },
+      { heading: 'amount', of: ({ measure, amount }) => literal(amountText(measure, amount)), isNumber: true },
       { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },
       { heading: 'service', of: (row) => messageOf(row, 'service') },
     ],
-    { note: rows.length > 0 ? plain(loadNote(rows)) : undefined },
+    { note: rows.length > 0 ? literal(loadNote(rows)) : undefined },
   );
 }

@@ -2,7 +2,7 @@ import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf } from '../../../ba
 import { visibleText } from '../../../base/text/config-values.ts';
 import { bytesText, millisText } from '../../../base/text/quantities.ts';
 import type { Section, SectionRow } from '../../../contract/description.ts';
-import { type Message, message, messageText, plain, typed, type ValueKind } from '../../../contract/message.ts';
+import { literal, type Message, message, messageText, typed, type ValueKind } from '../../../contract/message.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { sentence } from '../../findings/render.ts';
@@ -138,7 +138,7 @@ function commonWords<Item>({ of, ifSame }: Column<Item>, items: readonly Item[],
 
 function unseenText(nouns: readonly string[]): Message {
   const listed = [nouns.slice(0, -1).join(', '), nouns.at(-1)].filter(Boolean).join(' or ');
-  return listed === '' ? [] : plain(`the capture doesn't show ${listed}`);
+  return listed === '' ? [] : literal(`the capture doesn't show ${listed}`);
 }
 
 /** The cells of each column. The columns with lists share the width that the others leave; extra columns claim none of it. */
@@ -183,14 +183,14 @@ function whole(cell: Cell): Exclude<Cell, List> {
 
 function cellText(cell: Cell, most = Number.POSITIVE_INFINITY): Message {
   if (typeof cell === 'function') return cell(most);
-  return typeof cell === 'number' ? say.number(cell) : (cell ?? plain('-'));
+  return typeof cell === 'number' ? say.number(cell) : (cell ?? literal('-'));
 }
 
 /** `a, b and 7 more`; null if there are no items. */
 export function listOf(items: readonly Message[]): List | null {
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
   if (all.length === 0) return null;
-  return (most) => (most >= all.length ? say.listed(all, most) : andMore(say.joined(', ', ...all.slice(0, most)), all.length - most));
+  return (most) => (most >= all.length ? say.list(all, most) : andMore(say.joined(', ', ...all.slice(0, most)), all.length - most));
 }
 
 /** `0 to 3, 7 and 20 more` */
@@ -205,7 +205,7 @@ function andMore(text: Message, others: number): Message {
 
 /** The `ifSame` of a column whose cell reads well after these words. */
 export function after(words: string): (cell: Message) => Message {
-  return (cell) => message`${plain(words)} ${cell}`;
+  return (cell) => message`${literal(words)} ${cell}`;
 }
 
 export function topicColumn<Item>(topicOf: (item: Item) => Topic): Column<Item> {
@@ -234,7 +234,7 @@ export function clientNames(clients: readonly ClientName[]): (client: ClientName
   const byId = groupBy(new Set(clients), ({ id }) => id);
   return ({ id, host }) => {
     const needsHost = !id || (byId.get(id)?.length ?? 0) > 1;
-    return say.joined(' on ', id ? name('client', id) : plain('(no id)'), needsHost && say.host(host));
+    return say.joined(' on ', id ? name('client', id) : literal('(no id)'), needsHost && say.host(host));
   };
 }
 
@@ -244,11 +244,11 @@ export function namesOnOwnPage(clients: readonly Client[]): (client: Client) => 
 }
 
 export function size(bytes: number | null): Message | null {
-  return bytes === null ? null : plain(bytesText(bytes));
+  return bytes === null ? null : literal(bytesText(bytes));
 }
 
 export function millis(value: number | null | undefined): Message | null {
-  return value === null || value === undefined ? null : plain(millisText(value));
+  return value === null || value === undefined ? null : literal(millisText(value));
 }
 
 /** An offset has no separators, so that it can be pasted. Negative offsets are those that the capture doesn't show. */
@@ -266,7 +266,7 @@ export function numberRanges(numbers: readonly number[]): Message {
   const sorted = [...new Set(numbers)].sort((one, other) => one - other);
   const firsts = sorted.filter((each, at) => sorted[at - 1] !== each - 1);
   const lasts = sorted.filter((each, at) => sorted[at + 1] !== each + 1);
-  return plain(
+  return literal(
     firsts.map((first, at) => (first === lasts[at] ? first : `${first}${lasts[at] === first + 1 ? ', ' : ' to '}${lasts[at]}`)).join(', '),
   );
 }

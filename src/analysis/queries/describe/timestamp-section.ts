@@ -1,6 +1,6 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { plain } from '../../../contract/message.ts';
+import { literal } from '../../../contract/message.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import type { RecordTimes } from '../../model/details/record-times.ts';
@@ -37,20 +37,20 @@ export function timestampSection(facts: PageFacts, view: FlowView): Section {
   const types = unique(flows.flatMap(partsOf), ({ partition }) => facts.logOf(partition)?.timestampType).flatMap((type) => type ?? []);
   if (flows.length === 0 || !(facts.isFull || flows.some(isUnusual) || types.includes('LogAppendTime'))) return { title };
   const date = (millis?: number) =>
-    millis === undefined ? null : plain(new Date(Math.min(millis, MAX_DATE_MILLIS)).toISOString().slice(0, -5).replace('T', ' '));
+    millis === undefined ? null : literal(new Date(Math.min(millis, MAX_DATE_MILLIS)).toISOString().slice(0, -5).replace('T', ' '));
   return table(
     facts,
     title,
     flows,
     [
       ...nameColumns(view),
-      { heading: 'sent or read', of: ({ role }) => plain(role === 'producer' ? 'sent' : 'read'), ifSame: after('records') },
+      { heading: 'sent or read', of: ({ role }) => literal(role === 'producer' ? 'sent' : 'read'), ifSame: after('records') },
       { heading: 'oldest', of: (flow) => date(boundsOf(flow)[0]) },
       { heading: 'newest', of: (flow) => date(boundsOf(flow).at(-1)) },
       { heading: 'no timestamp', of: missingOf, isRare: true },
     ],
     {
-      note: say.joined('; ', types.length > 0 && plain(`type ${types.join(' and ')}`), plain('in UTC, from the batch headers only')),
+      note: say.joined('; ', types.length > 0 && literal(`type ${types.join(' and ')}`), literal('in UTC, from the batch headers only')),
       weightOf: (flow) => (isUnusual(flow) ? ABNORMAL : flow.bytes),
     },
   );

@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, maxOf, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../contract/description.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { isoTime, parseIsoTime } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
@@ -69,7 +69,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
   const partitions = [...new Set([...partitionsOf(facts, topic), ...withTraffic, ...replicaSizes.keys()])].sort(
     (one, other) => one.index - other.index,
   );
-  if (partitions.length === 0) return { title: 'Partitions', note: plain('not seen') };
+  if (partitions.length === 0) return { title: 'Partitions', note: literal('not seen') };
 
   const writtenTo = writtenCounter(facts, topic, flows);
   const hasMarkers = hasTransactions(topic);
@@ -115,7 +115,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
       { heading: 'partition', of: ({ indexes }) => numberList(indexes) },
       {
         heading: 'leader',
-        of: ({ leader }) => quantityText(facts, leader, (nodeId) => (nodeId < 0 ? plain('none') : say.node(nodeId))),
+        of: ({ leader }) => quantityText(facts, leader, (nodeId) => (nodeId < 0 ? literal('none') : say.node(nodeId))),
         ifUnseen: 'the leaders',
         ifSame: after('leader:'),
       },
@@ -135,7 +135,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
       { heading: 'on disk', of: ({ disk, indexes }) => ofEach(disk, indexes), isNumber: true },
     ],
     {
-      note: hasMarkers ? plain('offsets also count transaction markers') : undefined,
+      note: hasMarkers ? literal('offsets also count transaction markers') : undefined,
       weightOf: ({ leader, isr, replicas, stable, written }) =>
         (written?.value ?? 0) +
         ABNORMAL * (leader && leader.value < 0 ? 2 : Number((isr?.length ?? 0) < (replicas?.length ?? 0) || stable !== null)),
@@ -209,10 +209,10 @@ export function movedKeySentences(facts: PageFacts, topic: Topic, since: PacketP
   const moved = tally.keyMoves.filter((at) => isAfter(at, since)).length;
   const earlier = tally.keyMoves.length - moved;
   if (moved === 0) return [];
-  const keys = message`${say.number(moved)} of the ${say.counted(tally.keys, 'key')} ${facts.details.records.isFull ? 'that were inspected' : 'in the capture'}`;
+  const keys = message`${say.number(moved)} of the ${say.pluralize(tally.keys, 'key')} ${facts.details.records.isFull ? 'that were inspected' : 'in the capture'}`;
   return [
     message`after that, ${keys} moved to another partition, and Kafka keeps no order between partitions`,
-    earlier > 0 && message`${say.counted(earlier, 'key')} had been in several partitions even before`,
+    earlier > 0 && message`${say.pluralize(earlier, 'key')} had been in several partitions even before`,
   ];
 }
 
@@ -220,20 +220,20 @@ export function keySection(facts: PageFacts, topic: Topic): Section {
   const tally = tallyOf(facts, topic);
   if (tally === undefined) return { title: 'Keys and values' };
   const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
-  const records = message`${facts.details.records.isFull ? 'the first ' : ''}${say.counted(tally.records, 'record')} ${tally.source}`;
+  const records = message`${facts.details.records.isFull ? 'the first ' : ''}${say.pluralize(tally.records, 'record')} ${tally.source}`;
   const found = (what: string, count: number) =>
     count > 0 &&
-    message`${count === tally.records && count > 1 ? 'all' : say.number(count)} ${count === 1 ? 'has' : 'have'} ${plain(what)}`;
+    message`${count === tally.records && count > 1 ? 'all' : say.number(count)} ${count === 1 ? 'has' : 'have'} ${literal(what)}`;
   const counts = say.joined(
     ', ',
-    tally.withoutKey === tally.records ? plain('none has a key') : found('no key', tally.withoutKey),
+    tally.withoutKey === tally.records ? literal('none has a key') : found('no key', tally.withoutKey),
     found('a null value', tally.nullValues),
     found('an empty value', tally.emptyValues),
   );
   const keys = say.joined(
     ', and ',
-    tally.keys > 0 && message`they have ${say.counted(tally.keys, 'distinct key')}`,
-    tally.keyMoves.length > 0 && message`${say.counted(tally.keyMoves.length, 'key')} went to several partitions`,
+    tally.keys > 0 && message`they have ${say.pluralize(tally.keys, 'distinct key')}`,
+    tally.keyMoves.length > 0 && message`${say.pluralize(tally.keyMoves.length, 'key')} went to several partitions`,
   );
   return {
     title: 'Keys and values',

@@ -3,7 +3,7 @@ import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
 import { type ConfigValue, isStaticValue } from '../../../configs/values.ts';
 import { actionMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Band, Lane, LinkedText, Mark, OverviewFinding } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -151,14 +151,14 @@ export function configLanes(context: OverviewContext): Lane[] {
   ).map((alike) => {
     const [{ key, resource, by, server }] = alike[0];
     const hasProblem = resource.type === TOPIC && context.isFeatured(context.topicLabel(topicAt(model, resource.name, server)).subject);
-    return { alike, subject: `config ${context.text(plain(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
+    return { alike, subject: `config ${context.text(literal(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
   });
   return context.take(context.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
     const [steps] = alike;
     const [{ key, broker, server }] = steps;
     const where = broker === null ? context.ofCluster(clusterIdOf(model, server)) : `, on ${context.broker(server).name}`;
     const detail = `${context.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
-    return { name: context.text(plain(key)), detail, subject, bands: bandsOf(context, steps) };
+    return { name: context.text(literal(key)), detail, subject, bands: bandsOf(context, steps) };
   });
 }
 

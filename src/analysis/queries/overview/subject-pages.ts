@@ -10,7 +10,7 @@ import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { tcpConnections } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { knownIds } from '../../findings/services.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
@@ -80,7 +80,7 @@ function tabledSubjects({ topics, clients, brokers }: Overview): SubjectKey[] {
   return keysOf([...topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]), ...clients, ...brokers]);
 }
 
-const reachedServers = derived(
+const reachedServers = memoized(
   (model) => new Set(tcpConnections(model).flatMap(({ server, answer }) => (answer === 'accepted' ? server : []))),
 );
 

@@ -12,7 +12,7 @@ import { type Departure, departuresWithoutLeaving } from '../../inference/connec
 import { wouldShow } from '../../inference/coverage.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Member } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Commits, Profile } from '../../model/profiles.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 
@@ -52,12 +52,12 @@ export interface ClientFacts {
   readonly stages: readonly Stage[];
 }
 
-const membersByClient = derived(({ groups }) => groupBy(groups.members(), ({ lastRequest }) => lastRequest.client));
-const departuresByClient = derived((model) => groupBy(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
-const failuresByClient = derived((model) => groupBy(failuresOf(model), ({ request }) => request.client));
-const deliveriesByClient = derived((model) => groupBy(shareDeliveriesIn(model), ({ client }) => client));
+const membersByClient = memoized(({ groups }) => groupBy(groups.members(), ({ lastRequest }) => lastRequest.client));
+const departuresByClient = memoized((model) => groupBy(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
+const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
+const deliveriesByClient = memoized((model) => groupBy(shareDeliveriesIn(model), ({ client }) => client));
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
-const committingHosts = derived(
+const committingHosts = memoized(
   (model) =>
     new Set(
       committedOffsetsOf(model).flatMap(({ committer, group, topic }) =>

@@ -2,7 +2,7 @@
 // memberships and errors (`client-facts.ts`), and writes one sentence on each subject (the `*-lines.ts` files).
 
 import { sumOf } from '../../../base/collections.ts';
-import { type Message, messageText, plain, typed, withMessages } from '../../../contract/message.ts';
+import { literal, type Message, messageText, typed, withMessages } from '../../../contract/message.ts';
 import { type ProfileRow, type TopicWrites, traits } from '../../../contract/profile-row.ts';
 import { isJavaClient, profileSettings } from '../../../contract/profile-settings.ts';
 import { isoTime } from '../../../contract/time.ts';
@@ -100,9 +100,9 @@ function compressionOf({ writes, profile }: ClientFacts): [string, string[]][] {
 
 function valuesText(key: string, values: readonly (string | number)[]): Message {
   const numbers = values.filter((value) => typeof value === 'number');
-  if (numbers.length === LISTED_VALUES) return plain(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
-  if (numbers.length > 0) return plain(numbers.join(' or '));
+  if (numbers.length === LISTED_VALUES) return literal(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
+  if (numbers.length > 0) return literal(numbers.join(' or '));
   const texts = values.map(String);
   const { standardValues, kind = 'text' } = profileSettings.get(key) ?? {};
-  return say.joined(' or ', ...texts.map((text) => (standardValues?.test(text) ? plain(text) : typed(kind, text, text))));
+  return say.joined(' or ', ...texts.map((text) => (standardValues?.test(text) ? literal(text) : typed(kind, text, text))));
 }

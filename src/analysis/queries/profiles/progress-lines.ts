@@ -1,5 +1,5 @@
 import { groupByFields } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import {
   FETCH,
   FIND_COORDINATOR,
@@ -18,7 +18,7 @@ import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/cove
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { reportedFailures } from '../../inference/requests/triage.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 import { repeats } from './work-lines.ts';
@@ -40,7 +40,7 @@ const LAST_STEPS = [
 ] as const;
 
 /** Clients with an unanswered request other than a setup request. A request that is too large or malformed appears in no profile. */
-const withUnansweredWork = derived(
+const withUnansweredWork = memoized(
   ({ connections }) =>
     new Set(connections.unanswered.all().flatMap(({ request }) => (preparingApis.has(request.apiKey) ? [] : request.client))),
 );
@@ -61,12 +61,12 @@ function errorLine(model: Model, { failures }: ClientFacts): Line | null {
   const texts = byError
     .sort((one, other) => Number(other.isUnusual) - Number(one.isUnusual) || other.count - one.count)
     .map(({ code, request, count }) => message`${say.error(code)} for ${say.api(request.apiKey)}${repeats(count)}`);
-  return { ...line(message`Got ${say.listed(texts)}`, byError.some(({ isUnusual }) => isUnusual) && 'errors'), brief: [] };
+  return { ...line(message`Got ${say.list(texts)}`, byError.some(({ isUnusual }) => isUnusual) && 'errors'), brief: [] };
 }
 
 function statusLine({ members }: ClientFacts): Line | null {
-  const statuses = members.flatMap(lastingStatuses).map(({ name, detail }) => message`${plain(name)} (${say.quoted(detail)})`);
-  return statuses.length === 0 ? null : line(message`Its Streams group reported ${say.listed(statuses)}`, 'errors');
+  const statuses = members.flatMap(lastingStatuses).map(({ name, detail }) => message`${literal(name)} (${say.quoted(detail)})`);
+  return statuses.length === 0 ? null : line(message`Its Streams group reported ${say.list(statuses)}`, 'errors');
 }
 
 /** For a client that neither produced nor fetched: the last step that it reached. */
@@ -85,8 +85,8 @@ function lastStepLine(model: Model, { profile, members, stages }: ClientFacts): 
   if (isConsumer) return stopped(message`Joined its group${synced}, but the capture shows no Fetch from it`);
   if (withUnansweredWork(model).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
-  const where = lifeCycle.connections > 2 ? message` (on ${say.counted(lifeCycle.connections, 'connection')})` : [];
-  return stopped(message`Its last setup step was ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
+  const where = lifeCycle.connections > 2 ? message` (on ${say.pluralize(lifeCycle.connections, 'connection')})` : [];
+  return stopped(message`Its last setup step was ${literal(step)}${where}; the capture shows no Produce or Fetch from it`);
 }
 
 function lifeCycleLine(model: Model, facts: ClientFacts): Line | null {

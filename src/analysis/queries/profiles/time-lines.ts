@@ -1,6 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import { millisText } from '../../../base/text/quantities.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import type { RequestTiming } from '../../../contract/profile-row.ts';
 import { apiNames, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
@@ -55,13 +55,13 @@ function timeLine(apiKey: number, breakdown: RequestTimeBreakdown, broker: Broke
     [ifNotable(transitMs), 'in transit'],
     [ifNotable(throttledMs), 'throttled'],
   ];
-  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [plain(`${millisText(millis)} ${what}`)]));
-  const pause = pauseMs !== null && plain(`${millisText(pauseMs)} until the next one`);
+  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [literal(`${millisText(millis)} ${what}`)]));
+  const pause = pauseMs !== null && literal(`${millisText(pauseMs)} until the next one`);
   if (shown.length === 0 && !pause) return [];
   const where = message`${breakdown.connections > 1 ? ' per connection' : ''}${broker ? message` to ${say.broker(broker)}` : []}`;
   const subject =
-    pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${plain(millisText(cycle))}${where}`;
-  const pipelined = breakdown.pipelined > breakdown.successors / 2 && plain('most are sent before the previous response');
+    pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${literal(millisText(cycle))}${where}`;
+  const pipelined = breakdown.pipelined > breakdown.successors / 2 && literal('most are sent before the previous response');
   const isEnough = breakdown.responses >= MIN_REQUESTS;
   const isHeld = breakdown.heldWithRecords > breakdown.withRecords / 2;
   const usually = breakdown.heldWithRecords < breakdown.withRecords ? 'usually ' : '';

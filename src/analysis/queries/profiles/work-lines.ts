@@ -1,6 +1,6 @@
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
@@ -32,16 +32,16 @@ export function workLines(model: Model, facts: ClientFacts): Line[] {
   const lines = [
     ...(writes.length > 0 ? writeLines(facts) : []),
     ...[...byGroup.values()].slice(0, LISTED_GROUPS).map((same) => readLine(facts, same)),
-    ...(byGroup.size > LISTED_GROUPS ? [line(message`Read in ${say.counted(byGroup.size - LISTED_GROUPS, 'more group')}`)] : []),
+    ...(byGroup.size > LISTED_GROUPS ? [line(message`Read in ${say.pluralize(byGroup.size - LISTED_GROUPS, 'more group')}`)] : []),
     ...(replicates.length > 0 ? [line(message`Replicated ${topicsOf(replicates)}: ${volumeText(replicates)}`)] : []),
-    ...(withoutReads.length > 0 ? [line(message`Was a member of ${say.listed(withoutReads.map((id) => say.group({ id })))}`)] : []),
+    ...(withoutReads.length > 0 ? [line(message`Was a member of ${say.list(withoutReads.map((id) => say.group({ id })))}`)] : []),
     ...transactionLines(model, facts),
   ];
   if (lines.length > 0) return [...mainApiLines(model, facts), ...lines];
   const all = [...profile.requests].sort(([, one], [, other]) => other - one);
   const work = all.filter(([apiKey]) => !housekeepingApis.has(apiKey));
   const sent = (work.length > 0 ? work : all).map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
-  return [{ ...line(message`Sent ${say.listed(sent)}`), brief: [] }];
+  return [{ ...line(message`Sent ${say.list(sent)}`), brief: [] }];
 }
 
 function mainApiLines({ requests }: Model, { profile }: ClientFacts): Line[] {
@@ -49,7 +49,7 @@ function mainApiLines({ requests }: Model, { profile }: ClientFacts): Line[] {
   const main = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
   if (main === undefined) return [];
   const sent = message`${say.number(main.requests)} ${say.api(main.apiKey)} requests`;
-  return [line(message`Mainly sent ${sent}, which returned ${plain(bytesText(main.responseBytes))}`)];
+  return [line(message`Mainly sent ${sent}, which returned ${literal(bytesText(main.responseBytes))}`)];
 }
 
 /** ` ×3`; empty for a count of 1. */
@@ -59,7 +59,7 @@ export function repeats(count: number): Message {
 
 /** `27 more were refused`; false for a count of 0. */
 function ifAny(count: number, words: string): Message | false {
-  return count > 0 && message`${say.number(count)} ${plain(words)}`;
+  return count > 0 && message`${say.number(count)} ${literal(words)}`;
 }
 
 function writeLines({ writes, profile }: ClientFacts): Line[] {
@@ -113,7 +113,7 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
 /** `accepted 48, released 10, rejected 2`: how a member of a share group acknowledged its records (KIP-932). */
 function acknowledgementClause({ accepted, released, rejected }: DeliveryCounts): Message | null {
   const counts = Object.entries({ accepted, released, rejected }).filter(([, count]) => count > 0);
-  return counts.length === 0 ? null : say.joined(', ', ...counts.map(([how, count]) => message`${plain(how)} ${say.number(count)}`));
+  return counts.length === 0 ? null : say.joined(', ', ...counts.map(([how, count]) => message`${literal(how)} ${say.number(count)}`));
 }
 
 function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): Line | null {
@@ -122,14 +122,14 @@ function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRe
   const requests = sumOf([...commitApis], (apiKey) => profile.requests.get(apiKey) ?? 0);
   const bound = reads.length > 1 && requests > (most?.sent ?? 0) ? 'at least ' : '';
   if (most?.sent)
-    return line(say.joined(', ', message`${bound}${say.counted(most.sent, 'commit')}`, ifAny(most.refused, 'of them refused')));
+    return line(say.joined(', ', message`${bound}${say.pluralize(most.sent, 'commit')}`, ifAny(most.refused, 'of them refused')));
   const { firstDelivery, lifeCycle } = profile;
   if (firstDelivery === null || !reads.some(({ flow, commits }) => flow.records > 0 && commits !== null)) return null;
   // The client may commit for topics that it fetches from brokers outside the capture.
   if ([...(profile.commits?.values() ?? [])].some(({ group }) => group === reads[0].group)) return null;
   const own = members.filter(({ groupId }) => groupId === reads[0].group);
   const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || own.some(({ end }) => end?.how === 'left');
-  if (hasEnded && own.every(({ isNew }) => isNew)) return line(plain('never committed'), 'no-commit');
+  if (hasEnded && own.every(({ isNew }) => isNew)) return line(literal('never committed'), 'no-commit');
   const millis = Math.max(0, ...own.slice(-1).map(({ lastRequest }) => elapsed(firstDelivery.answeredAt, lastRequest.answeredAt)));
   if (!(millis > 0)) return null;
   return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
@@ -145,7 +145,7 @@ function transactionLines({ transactions }: Model, { profile }: ClientFacts): Li
 
 function topicsOf(uses: readonly TopicUse[]): Message {
   const topics = uses.flatMap(({ topic }) => topic ?? []);
-  return topics.length === uses.length ? say.topics(topics) : say.counted(uses.length, 'topic');
+  return topics.length === uses.length ? say.topics(topics) : say.pluralize(uses.length, 'topic');
 }
 
 function recordsPerBatch(uses: readonly TopicUse[]): number {
@@ -156,16 +156,16 @@ function recordsPerBatch(uses: readonly TopicUse[]): number {
 /** `Wrote 3.6 records per batch`, over the batches that could be counted; undefined if there are none. */
 function batchClause(verb: 'Wrote' | 'Read', uses: readonly TopicUse[]): Message | undefined {
   const isCounted = uses.some(({ flow }) => flow.records > 0);
-  return isCounted ? message`${verb} ${say.counted(recordsPerBatch(uses), 'record')} per batch` : undefined;
+  return isCounted ? message`${verb} ${say.pluralize(recordsPerBatch(uses), 'record')} per batch` : undefined;
 }
 
 /** `25 records (1 per batch, uncompressed)` */
 function volumeText(uses: readonly TopicUse[]): Message {
   const records = sumOf(uses, ({ flow }) => flow.records);
   const isCut = uses.some(({ flow }) => flow.uncounted > 0);
-  if (records === 0) return plain(isCut ? 'the records could not be counted' : 'no records');
+  if (records === 0) return literal(isCut ? 'the records could not be counted' : 'no records');
   const codecs = codecsText(uses.reduce((bits, { flow }) => bits | flow.codecs, 0))?.replace('none', 'uncompressed');
   const batches = records > 1 && message`${say.number(recordsPerBatch(uses))} per batch`;
-  const details = say.joined(', ', batches, codecs !== undefined && plain(codecs.replaceAll(',', ' or ')));
-  return message`${isCut ? 'at least ' : ''}${say.counted(records, 'record')} (${details})`;
+  const details = say.joined(', ', batches, codecs !== undefined && literal(codecs.replaceAll(',', ' or ')));
+  return message`${isCut ? 'at least ' : ''}${say.pluralize(records, 'record')} (${details})`;
 }

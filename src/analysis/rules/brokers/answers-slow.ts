@@ -83,7 +83,7 @@ function delayedByNetwork(model: Model, fault: PathFault, group: NonEmpty<Wait>)
   const { words, fields } = describeWaits(model, group);
   return {
     ...fields,
-    title: message`${say.counted(group.length, 'response')} to ${words.titleClients} ${words.were} delayed by ${words.duration}`,
+    title: message`${say.pluralize(group.length, 'response')} to ${words.titleClients} ${words.were} delayed by ${words.duration}`,
     text: [message`${words.responses} for ${words.clients} ${words.were} slow, with a delay of ${words.duration}`],
     explainedBy: [fault],
   };
@@ -94,7 +94,7 @@ function delayedByFollower(model: Model, outage: Outage, group: NonEmpty<Wait>):
   const follower = brokerOf(model, outage);
   return {
     ...fields,
-    title: message`${say.counted(group.length, 'response')} ${words.were} delayed by ${words.duration} while ${say.broker(follower)} did not replicate`,
+    title: message`${say.pluralize(group.length, 'response')} ${words.were} delayed by ${words.duration} while ${say.broker(follower)} did not replicate`,
     text: [
       message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
       message`these requests wait for every follower in the ISR, and ${say.broker(follower)} was not replicating`,
@@ -120,7 +120,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
   const shrunk = needIsr ? shrunkAfter(model, group[0]) : [];
   return {
     ...fields,
-    title: message`${say.counted(group.length, 'response')} from ${words.titleBrokers} ${words.were} delayed by ${words.duration}`,
+    title: message`${say.pluralize(group.length, 'response')} from ${words.titleBrokers} ${words.were} delayed by ${words.duration}`,
     text: [
       message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
       queuedSentence(group),

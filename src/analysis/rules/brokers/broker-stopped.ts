@@ -10,7 +10,7 @@ import * as say from '../../findings/say.ts';
 import { brokerOf, ISR_MILLIS, keptResponding, type Outage, outages, waitsByCause } from '../../inference/brokers/outages.ts';
 import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { describeOutage } from './shared/outage-finding.ts';
 
 export const brokerStopped: Rule = {
@@ -43,11 +43,11 @@ export const brokerStopped: Rule = {
         text: [
           ...text,
           succession,
-          delay?.effect ?? (!isHarmless && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
+          delay?.effect ?? (!isHarmless && failed > 0 && message`${say.pluralize(failed, 'connection attempt')} failed`),
           outage.back === null
             ? isGone && message`the capture does not show ${theNode} coming back`
             : message`${theNode} was back within ${say.duration(millis)}`,
-          lost > 0 && message`the cluster lost ${say.counted(lost, 'record')} that this broker had acknowledged`,
+          lost > 0 && message`the cluster lost ${say.pluralize(lost, 'record')} that this broker had acknowledged`,
         ],
         count: closed.length || 1,
         ...(closed[0] && { client: closed[0].client }),
@@ -121,7 +121,7 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   };
 }
 
-const lossesByServer = derived((model) => groupBy(lossesOf(model), ({ request }) => request.server));
+const lossesByServer = memoized((model) => groupBy(lossesOf(model), ({ request }) => request.server));
 
 /** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
 function recordsLostIn(model: Model, outage: Outage): number {
@@ -146,7 +146,7 @@ function isSeenAgain(model: Model, outage: Outage): boolean {
 }
 
 /** The servers that transferred records. */
-const recordServers = derived((model) => [...model.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
+const recordServers = memoized((model) => [...model.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
 
 /** Whether a failover may have been harmless: other brokers took over after a handover, or other voters took over from a controller. */
 function mayHaveFailedOver(model: Model, outage: Outage, failedAttempts: number): boolean {

@@ -83,8 +83,8 @@ function inferredFromTcp(model: Model, run: NonEmpty<Stall>): Finding {
   return {
     title: message`${subject} stopped responding for ${say.duration(millis)}`,
     text: [
-      message`${say.listed(servers.map((each) => say.listener(model, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
-      message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${clients.length > 0 ? say.clients(clients) : say.hosts(hosts)}, so the network was up`,
+      message`${say.list(servers.map((each) => say.listener(model, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
+      message`the kernel there acknowledged data on ${say.pluralize(run.length, 'connection')} of ${clients.length > 0 ? say.clients(clients) : say.hosts(hosts)}, so the network was up`,
       message`this is inferred from TCP packets alone`,
       run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
     ],

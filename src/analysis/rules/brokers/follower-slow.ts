@@ -7,7 +7,7 @@ import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type FollowerPace, hasSlowNetwork, isLeader, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 
 /** More than the round trip between regions that a stretched cluster accepts by design. */
@@ -59,7 +59,7 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
       message`${say.broker(broker)} (${say.host(request.endpoint)}) took ${say.duration(delayMillis)} (median) to confirm the records that it fetched from ${say.broker(leader)}${roundTrip(longest)}`,
       others[0] &&
         message`by comparison, ${say.broker(others[0].broker)} took ${say.duration(others[0].delayMillis)}${roundTrip(others[0])}`,
-      others.length > 1 && message`the other followers took ${say.listed(others.slice(1).map((each) => say.duration(each.delayMillis)))}`,
+      others.length > 1 && message`the other followers took ${say.list(others.slice(1).map((each) => say.duration(each.delayMillis)))}`,
       leaders.length > 1 &&
         message`${say.broker(broker)} was also slow to follow ${say.brokers(leaders.filter((each) => each !== leader))}`,
       message`this delayed the writes of ${say.clients(clients)}`,
@@ -85,7 +85,7 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
   };
 }
 
-const followedFlows = derived((model) =>
+const followedFlows = memoized((model) =>
   groupBy(
     flowsOf(model).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
     ({ request }) => request.client.nodeId,

@@ -61,7 +61,7 @@ function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Fin
   const isOne = partitions.length === 1;
   return {
     // A capture rarely lists all partitions of a broker.
-    title: message`at least ${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
+    title: message`at least ${say.pluralize(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
     text: [
       message`${say.broker(broker)} ${absence}`,
       stillOut.length === 0

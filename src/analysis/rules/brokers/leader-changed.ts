@@ -11,7 +11,7 @@ import { missingCoordinator } from '../../inference/brokers/coordinators.ts';
 import { type LeaderMove, offlineFromTheStart } from '../../inference/brokers/leader-moves.ts';
 import { causesOfMoves } from '../../inference/brokers/move-causes.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { PartitionState } from '../../model/topics.ts';
 
 type Variant = 'moved' | 'returned' | 'offline';
@@ -83,7 +83,7 @@ export const leaderChanged: Rule = {
   },
 };
 
-const missingCoordinators = derived((model) =>
+const missingCoordinators = memoized((model) =>
   groupBy(
     failuresOf(model).flatMap((failure) => missingCoordinator(model, failure) ?? []),
     ({ state }) => state,
@@ -103,7 +103,7 @@ function withCoordinators(model: Model, finding: Finding, states: readonly Parti
       ...finding.text,
       missingCoordinatorSentence(first),
       others.length > 0 &&
-        message`the ${say.plural(others.length, 'partition')} of ${say.listed(others.map(coordinatedName))} ${others.length === 1 ? 'was' : 'were'} offline too`,
+        message`the ${say.plural(others.length, 'partition')} of ${say.list(others.map(coordinatedName))} ${others.length === 1 ? 'was' : 'were'} offline too`,
     ],
     subjects: missing.map(({ failure }) => failure),
   };

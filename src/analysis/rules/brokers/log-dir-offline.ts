@@ -33,7 +33,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
   const [{ request }] = dirs;
   const paths = unique(dirs, ({ path }) => path);
   const isOne = paths.length === 1;
-  const names = message`log ${isOne ? 'directory' : 'directories'} ${say.listed(paths.map(say.quoted))}`;
+  const names = message`log ${isOne ? 'directory' : 'directories'} ${say.list(paths.map(say.quoted))}`;
   const back = dirs.every((dir) => dir.back !== null) ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
   const states = statesWithOfflineReplica(model, broker).filter(({ state }) => back === null || isAfter(back, state.since));
   const partitions = new Set(states.map(({ partition }) => partition));

@@ -15,7 +15,7 @@ import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
 export const brokersDisagree: Rule = {
   code: 'brokers-disagree',
@@ -122,7 +122,7 @@ function heldUntil(one: BrokerRun, other: BrokerRun): boolean {
 }
 
 /** The servers that describe all configs, as Apache Kafka does. */
-const kafkaServers = derived(({ configs }) => {
+const kafkaServers = memoized(({ configs }) => {
   const servers = new Set<Server>();
   for (const { descriptions } of configs.resources())
     for (const { server, isComplete } of descriptions) if (isComplete) servers.add(server);

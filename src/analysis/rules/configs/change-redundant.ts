@@ -1,5 +1,5 @@
 import { isReload, readBackMessage } from '../../../configs/wording.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { authorMessage, configsInShort, repeatsAction } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
@@ -31,7 +31,7 @@ export const changeRedundant: Rule = {
           message`${authorMessage(changes[0])} ${repeatsAction(changes)}`,
           reasonOf(changes),
           readBack,
-          readBack && plain('a tool that compares them as text always sees a difference'),
+          readBack && literal('a tool that compares them as text always sees a difference'),
         ],
         evidence: { ...finding.evidence, clients: finding.about.clients },
       };
@@ -46,6 +46,6 @@ function reasonOf(changes: Changes): Message {
     const isOneValue = to.value !== null && !isSecret && changes.every((change) => change.key === key && change.to.value === to.value);
     return message`there was no override to delete${isOneValue ? message`, so the value is still ${sourcedMessage(resource, key, to)}` : ''}`;
   }
-  if (deletes > 0) return plain('each config already had the requested value, or had no override to delete');
+  if (deletes > 0) return literal('each config already had the requested value, or had no override to delete');
   return message`${changes.every(({ key }) => key === changes[0].key) ? 'the' : 'each'} config already had the requested value`;
 }

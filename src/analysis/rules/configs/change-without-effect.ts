@@ -2,7 +2,7 @@ import { groupByFields } from '../../../base/collections.ts';
 import { whyIgnored } from '../../../configs/caveats.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, STATIC_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';
@@ -90,7 +90,7 @@ function* ignoredValues(model: Model, reported: readonly ConfigChange[]): Genera
     yield {
       ...changeFinding(model, alike),
       title: message`the value of ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
-      text: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}, which is ignored because ${plain(reason)}`],
+      text: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}, which is ignored because ${literal(reason)}`],
     };
   }
 }
@@ -118,14 +118,14 @@ function describeContradicted(changes: Changes, model: Model) {
   const isOneResource = changes.every((change) => change.resource.name === resource.name);
   const isOneValue = to.isSet && !isSecret && changes.every((change) => change.to.value === to.value);
   const wanted = isOneValue && to.value !== null ? message` to ${valueMessage(key, to.value)}` : '';
-  const old = from.value === null || isSecret ? plain('as before') : sourcedMessage(resource, key, from);
+  const old = from.value === null || isSecret ? literal('as before') : sourcedMessage(resource, key, from);
   const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
   return {
     title: message`config ${configsInShort(changes)} still had its old value after a change`,
     text: [
       message`${actionOf(changes)}${wanted}`,
       message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
-      isDoubtful && plain('the capture lacks part of that time, in which another request may have undone the change'),
+      isDoubtful && literal('the capture lacks part of that time, in which another request may have undone the change'),
       end && isOneResource && hasChangedSince && message`at the end of the capture, the value was ${valueMessage(key, end.value)}`,
     ],
     probableCause: !hasChangedSince && !isDoubtful && message`the change had no effect`,
@@ -160,5 +160,5 @@ function actionOf(changes: Changes): Message {
 
 function misplacedSentence({ resource, key }: ConfigChange): Message | null {
   const kind = misplacedText(resource.type, key);
-  return kind === null ? null : message`the key ${say.configKey(key)} is ${plain(kind)}`;
+  return kind === null ? null : message`the key ${say.configKey(key)} is ${literal(kind)}`;
 }

@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
@@ -71,8 +71,8 @@ function remarkOn(changes: Changes, model: Model): Message | null {
   const replicas = changes.every((change) => replicasAfter(change, model)) && replicasAfter(changes[0], model);
   if (replicas) {
     const before = replicas.before !== null && changes.length === 1 ? message` instead of ${say.number(replicas.before)}` : '';
-    return message`a later Metadata response listed ${say.counted(replicas.after, 'replica')}${before}`;
+    return message`a later Metadata response listed ${say.pluralize(replicas.after, 'replica')}${before}`;
   }
-  if (changes.every(({ isUndo }) => isUndo)) return plain('this undid the previous change');
-  return changes.every(({ effect }) => effect === 'unknown') ? plain('the capture does not show what was set before') : null;
+  if (changes.every(({ isUndo }) => isUndo)) return literal('this undid the previous change');
+  return changes.every(({ effect }) => effect === 'unknown') ? literal('the capture does not show what was set before') : null;
 }

@@ -2,7 +2,7 @@ import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -71,7 +71,7 @@ function describe(model: Model, changes: readonly ConfigChange[], overrides: rea
       message`${authorMessage(change)} ${action}`,
       unconfirmedSentence(change),
       overriddenSentence(overrides),
-      needsOverride && plain('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
+      needsOverride && literal('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
     ],
   };
 }

@@ -1,4 +1,4 @@
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { MAX_LISTED_PER_CLIENT } from '../../../limits.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
@@ -29,7 +29,7 @@ export const configStorm: Rule = {
       const average = minutes >= 1 ? Math.round(client.requests / minutes) : 0;
       const most = client.busiest.most ?? 0;
       const rate = average >= 100 ? message`${say.number(average)} times a minute` : message`${say.number(most)} times within a minute`;
-      const sent = message`${say.clients(clients)} sent ${say.counted(client.requests, 'DescribeConfigs request')}${hosts.length > 1 ? ' in total' : ''}`;
+      const sent = message`${say.clients(clients)} sent ${say.pluralize(client.requests, 'DescribeConfigs request')}${hosts.length > 1 ? ' in total' : ''}`;
       yield {
         title: message`${say.clients(clients)} asked for all configs ${rate}`,
         text: [
@@ -38,7 +38,7 @@ export const configStorm: Rule = {
           client.allKeys < client.resources
             ? message`for ${Math.floor((100 * client.allKeys) / client.resources)} % of the resources, the requests asked for all configs instead of naming keys`
             : message`every request ${client.decoded < client.requests ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`,
-          hosts.length >= MAX_LISTED_PER_CLIENT && plain('further hosts were not counted'),
+          hosts.length >= MAX_LISTED_PER_CLIENT && literal('further hosts were not counted'),
         ],
         about: { clients, ...(hasSeveralClusters(model) && { servers: client.servers }) },
         count: client.requests,

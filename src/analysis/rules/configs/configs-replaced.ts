@@ -1,7 +1,7 @@
 import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted } from '../../../configs/writes.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -31,8 +31,8 @@ export const configsReplaced: Rule = {
         title: message`AlterConfigs replaced all configs of ${resourcesInShort(writes)}`,
         text: [
           message`${say.actor(first)} ${replacementAction(writes, first.edits)}`,
-          plain('that API replaces all configs, so any other override went back to the default'),
-          plain('the capture does not show which overrides existed'),
+          literal('that API replaces all configs, so any other override went back to the default'),
+          literal('the capture does not show which overrides existed'),
         ],
         evidence: requestsLike(first),
       };

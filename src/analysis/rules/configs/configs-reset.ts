@@ -1,6 +1,6 @@
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -31,8 +31,8 @@ export const configsReset: Rule = {
       const isCut = changes.some((change) => cutsRetention(change, model));
       const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
       const isMeant = changes.every((change) => isDeliberateUndo(change, named));
-      const lost = parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes);
-      const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : plain('the default');
+      const lost = parts ? say.list(parts.map(lostMessage)) : keysMessage(changes);
+      const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
       yield {
         ...findingWithOutcome(model, changes, {
           title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
@@ -40,7 +40,7 @@ export const configsReset: Rule = {
             message`${authorMessage(first)} ${replacementAction(changes, named)}`,
             message`that API replaces all configs, so this reset ${lost} to ${fallback}`,
             unconfirmedSentence(first),
-            isCut ? plain('records are then deleted sooner') : risk?.consequence,
+            isCut ? literal('records are then deleted sooner') : risk?.consequence,
           ],
           keys: named.map(({ key }) => key),
           afterUndo:

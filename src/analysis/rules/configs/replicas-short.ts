@@ -1,6 +1,6 @@
 import { groupByFields, unique } from '../../../base/collections.ts';
 import { valueMessage } from '../../../configs/wording.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { isAfter, spanOf } from '../../../request/instants.ts';
@@ -30,14 +30,14 @@ export const replicasShort: Rule = {
       const isOneSource = alike.every((each) => each.required.source === required.source);
       const value = isOneSource ? sourcedMessage(resource, KEY, required) : valueMessage(KEY, required.value);
       const isWhole = topics.every((each) => hasReplicas(each, replicas));
-      const has = message`${!isWhole || unique(topics, ({ name }) => name).length === 1 ? 'has' : 'have'} only ${say.counted(replicas, 'replica')}`;
+      const has = message`${!isWhole || unique(topics, ({ name }) => name).length === 1 ? 'has' : 'have'} only ${say.pluralize(replicas, 'replica')}`;
       yield {
         title: message`config ${say.configKey(KEY)} of ${resourcesInShort(alike)} exceeds the replication factor`,
         text: [
           message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
           alike.some((each) => acceptedAcksAll(model, each.topic, each.required.at))
-            ? message`a write with acks=all was still accepted, with only ${say.counted(replicas, 'replica')}: since Kafka 3.7, a leader requires no more replicas than the partition has`
-            : plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
+            ? message`a write with acks=all was still accepted, with only ${say.pluralize(replicas, 'replica')}: since Kafka 3.7, a leader requires no more replicas than the partition has`
+            : literal('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
         ],
         about: { topics, configKeys: [KEY] },
         count: alike.length,

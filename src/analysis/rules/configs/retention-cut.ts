@@ -1,5 +1,5 @@
 import { valueMessage, valuesMessage } from '../../../configs/wording.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
@@ -52,8 +52,8 @@ const AFTER_UNDO =
 
 function consequenceOf(changes: Changes): Message {
   return changes.every(({ next }) => next !== null)
-    ? plain('brokers deleted any records beyond that limit if a retention check ran while it applied')
-    : plain('brokers delete any records beyond the new limit at their next retention check');
+    ? literal('brokers deleted any records beyond that limit if a retention check ran while it applied')
+    : literal('brokers delete any records beyond the new limit at their next retention check');
 }
 
 function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {

@@ -2,7 +2,7 @@ import { groupBy, groupByFields, unique } from '../../../base/collections.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../../configs/writes.ts';
-import { type Message, message, messageText, plain } from '../../../contract/message.ts';
+import { literal, type Message, message, messageText } from '../../../contract/message.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
@@ -19,7 +19,7 @@ import { resourcesInShort, resourcesMessage } from '../../findings/wording/confi
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { writeFinding } from './shared/change-finding.ts';
 import { controllerDefaultFindings } from './shared/controller-defaults.ts';
 
@@ -63,7 +63,7 @@ export const topicDiffers: Rule = {
       const losesRecords = differences.some((each) => each.losesRecords);
       const further = differences.slice(DESCRIBED_DIFFERENCES);
       const topics = resourcesMessage(writes);
-      const setting = differences.length === 1 ? (differences[0] as Difference).setting : plain('settings');
+      const setting = differences.length === 1 ? (differences[0] as Difference).setting : literal('settings');
       const isLater = differences.every((each) => each.isDescribedLater);
       yield {
         ...writeFinding(model, writes, keys),
@@ -75,8 +75,8 @@ export const topicDiffers: Rule = {
             ? message`${say.actor(first)} created ${topics}, but ${isLater ? 'a later description differs from its request' : 'did not get what it asked for'}`
             : message`${say.actor(first)} asked to create ${topics}, which already existed`,
           ...differences.slice(0, DESCRIBED_DIFFERENCES).map(({ sentence }) => sentence),
-          further.length > 0 && message`there were also differences in ${say.listed(further.map((each) => each.setting))}`,
-          losesRecords && plain('retention deletes records that compaction would keep'),
+          further.length > 0 && message`there were also differences in ${say.list(further.map((each) => each.setting))}`,
+          losesRecords && literal('retention deletes records that compaction would keep'),
         ],
         harm: losesRecords ? { kind: 'data-at-risk', count: unique(writes, ({ resource }) => resource.name).length } : null,
         ...(keys.length === 0 && { evidence: requestsLike(first) }),
@@ -151,7 +151,7 @@ function firstContradiction(write: ConfigWrite, key: string, model: Model): Reso
     ?.descriptions.find((each) => isAfter(each.first, answeredAt) && each.configs.get(key));
 }
 
-const contradictedChanges = derived(({ configs }) =>
+const contradictedChanges = memoized(({ configs }) =>
   groupBy(
     configs.changes().filter(({ contradictedAt }) => contradictedAt !== null),
     ({ by }) => by,
@@ -159,7 +159,7 @@ const contradictedChanges = derived(({ configs }) =>
 );
 
 /** The topics whose partitions or replicas were changed, or that were deleted. Their last known layout says nothing about earlier ones. */
-const reshapedTopics = derived(
+const reshapedTopics = memoized(
   (model) =>
     new Set([
       ...adminOperations(model).flatMap((each) => ('topic' in each && RESHAPINGS.has(each.kind) ? each.topic : [])),
@@ -181,7 +181,7 @@ function* layoutDifferences(write: ConfigWrite, model: Model): Generator<Differe
   ] as const;
   for (const [setting, noun, actual, requested] of counts) {
     if (!actual || !requested || actual === requested) continue;
-    const sentence = message`there ${actual === 1 ? 'was' : 'were'} ${say.counted(actual, noun)} instead of ${requested}`;
-    yield { key: null, setting: plain(setting), sentence };
+    const sentence = message`there ${actual === 1 ? 'was' : 'were'} ${say.pluralize(actual, noun)} instead of ${requested}`;
+    yield { key: null, setting: literal(setting), sentence };
   }
 }

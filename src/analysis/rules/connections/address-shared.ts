@@ -50,7 +50,7 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
     title: message`${say.brokers(brokers)} advertise the same address`,
     text: [
       message`${say.brokers(brokers)} ${brokers.length === 2 ? 'both' : 'all'} advertise ${say.endpoint(address)}, but each broker needs an address of its own`,
-      count > 0 && message`${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
+      count > 0 && message`${say.pluralize(count, 'request')} reached the wrong broker (${say.list(errors.map(say.error))})`,
     ],
     about: { brokers, servers: [server, serverAt(model, address)], errors },
     count: brokers.length,
@@ -64,9 +64,9 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
 
 function leadsToSeveral(model: Model, server: Server, kind: 'broker' | 'cluster', { ids }: SeenIds): Finding {
   const brokers = kind === 'broker' ? brokersDescribedAt(model, server) : [];
-  const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
+  const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.list(ids.map(({ id }) => typed('cluster', id)))}`;
   return {
-    title: message`address ${say.server(server)} is shared by ${say.counted(ids.length, kind)}`,
+    title: message`address ${say.server(server)} is shared by ${say.pluralize(ids.length, kind)}`,
     text: [message`${names} took turns responding at ${say.server(server)}`, message`a request for one ${kind} may reach another`],
     probableCause: message`the address is a load balancer`,
     about: { brokers, servers: [server] },

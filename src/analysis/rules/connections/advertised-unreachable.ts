@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -14,7 +14,7 @@ import * as say from '../../findings/say.ts';
 import { isNotAccepted } from '../../inference/brokers/stops.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
 /** A client that can't reach a broker requests metadata again within seconds. Other clients wait for minutes (`metadata.max.age.ms`). */
@@ -55,7 +55,7 @@ export const advertisedUnreachable: Rule = {
 };
 
 /** The servers to which each host sent Produce or Fetch. */
-const usedServers = derived((model) => {
+const usedServers = memoized((model) => {
   const byHost = groupBy(flowsOf(model), ({ request }) => request.client.host);
   return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ request }) => request.server)]));
 });
@@ -65,7 +65,7 @@ function serversUsedBy(model: Model, host: string, bootstrapServer: Server): Ser
   return (usedServers(model).get(host) ?? []).filter((server) => mayBeOneCluster(model, server, bootstrapServer));
 }
 
-const acceptingAddresses = derived(
+const acceptingAddresses = memoized(
   (model) => new Set(tcpConnections(model).flatMap(({ answer, server }) => (answer === 'accepted' ? server.address : []))),
 );
 
@@ -90,7 +90,7 @@ function hasOtherPort({ request: { server }, advertised, isRemote }: Bootstrap):
 }
 
 /** The connection attempts that failed at addresses which never accepted one, by the client's host. */
-const failedAttempts = derived((model) =>
+const failedAttempts = memoized((model) =>
   groupBy(
     tcpConnections(model).filter(
       (each) =>
@@ -113,7 +113,7 @@ function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
   const [{ request, advertised }] = group;
   const clients = group.map((each) => each.request.client);
   const hosts = unique(clients, ({ host }) => host);
-  const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
+  const addresses = say.list(advertised.map(({ address }) => say.endpoint(address)));
   const isPortWrong = hasOtherPort(group[0]);
   const isLoopback = !isPortWrong && advertised.every((each) => each.isLoopback);
   const attempts = attemptsToReach(model, group[0], hosts);
@@ -124,7 +124,7 @@ function neverConnected(model: Model, group: NonEmpty<Bootstrap>): Finding {
       message`${say.clients(clients)} got these addresses, but the capture shows no request beyond bootstrapping`,
       isLoopback && message`for a client on ${say.hosts(hosts)}, a loopback address means its own host, not the broker's`,
       attempts.length > 0 &&
-        message`${say.counted(attempts.length, 'connection attempt')} to ${say.listed(attempts.map(({ server }) => say.server(server)))} failed`,
+        message`${say.pluralize(attempts.length, 'connection attempt')} to ${say.list(attempts.map(({ server }) => say.server(server)))} failed`,
     ],
     probableCause: isPortWrong
       ? message`the advertised port is wrong, since the server responded on another one`
@@ -146,7 +146,7 @@ function unresolved(model: Model, group: NonEmpty<FailedLookup>, waiting: readon
   const { first, last } = spanOf(group);
   const count = sumOf(group, (each) => each.count);
   const [names, hosts] = [unique(group, ({ name }) => name), unique(group, ({ host }) => host)];
-  const errors = say.listed(group.map(({ error }) => plain(error)));
+  const errors = say.list(group.map(({ error }) => literal(error)));
   // A consumer may reach its coordinator, so its bootstrap counts as finished even if it is stuck.
   const idle = hosts
     .filter((host) => serversUsedBy(model, host, request.server).length === 0)
@@ -154,11 +154,12 @@ function unresolved(model: Model, group: NonEmpty<FailedLookup>, waiting: readon
   const stuck = [...new Set([...waiting.map((each) => each.request.client), ...idle])];
   // On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is harmless.
   const isHarmful = stuck.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
-  const which = names.length === 1 ? message`the advertised name ${say.host(group[0].name)}` : say.counted(names.length, 'advertised name');
+  const which =
+    names.length === 1 ? message`the advertised name ${say.host(group[0].name)}` : say.pluralize(names.length, 'advertised name');
   return {
     title: message`${say.hostsInBrief(hosts)} cannot resolve ${which}`,
     text: [
-      message`${say.listener(model, request.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
+      message`${say.listener(model, request.server)} advertises ${say.list(names.map(say.host))} (advertised.listeners)`,
       message`DNS responded to ${say.hosts(hosts)} with ${errors} ${say.times(count)} (packet ${first.number})`,
       stuck.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuck)}`,
     ],

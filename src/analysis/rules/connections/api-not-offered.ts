@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { isJavaClientSince } from '../../../contract/client-libraries.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import {
   ALTER_CONFIGS,
   API_VERSIONS,
@@ -45,8 +45,8 @@ export const apiNotOffered: Rule = {
       yield {
         title: message`${say.listener(model, server, 'short')} has no DescribeConfigs API`,
         text: [
-          message`${say.listener(model, server)} does not offer ${say.listed(missing.map(say.api))}`,
-          message`its ApiVersions response lists ${say.counted(offer.versions.size, 'other API')}`,
+          message`${say.listener(model, server)} does not offer ${say.list(missing.map(say.api))}`,
+          message`its ApiVersions response lists ${say.pluralize(offer.versions.size, 'other API')}`,
         ],
         about: atServers(model, [server]),
         count: 1,
@@ -95,7 +95,7 @@ function missingVersions(model: Model): Finding[] {
       title: message`${say.listener(model, server, 'short')} ${lack}`,
       text: [
         message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
-        message`since ${plain(need.release)}, the Java client needs version ${need.version} of ${api} to ${plain(need.purpose)}`,
+        message`since ${literal(need.release)}, the Java client needs version ${need.version} of ${api} to ${literal(need.purpose)}`,
         message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
         message`so the capture cannot show whether the client made that call`,
       ],

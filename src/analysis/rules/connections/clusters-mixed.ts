@@ -27,7 +27,7 @@ export const clustersMixed: Rule = {
       const servers = ids.map(({ request }) => request.server);
       // The rule `address-shared` reports a single address that leads to several clusters.
       if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
-      const clusters = say.listed(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
+      const clusters = say.list(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
       const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
       const written = groupByFields(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
       // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.

@@ -138,7 +138,7 @@ function describeUse(
   const text = [
     closed.length > 0 && message`${some(closed)} closed within ${say.duration(maxOf(closed, ({ first, ended }) => elapsed(first, ended)))}`,
     open.length > 0 && message`${some(open)} still open at the end of the capture`,
-    (isByChoice || isCommon(single)) && message`${say.counted(single.length, 'connection')} carried a single Produce`,
+    (isByChoice || isCommon(single)) && message`${say.pluralize(single.length, 'connection')} carried a single Produce`,
     topics.length > 0 && message`the writes went to ${say.topics(topics)}`,
   ];
   const cause = message`the application creates a new producer each time it writes${isLeak ? ', and does not close it' : ''}`;

@@ -19,9 +19,9 @@ export const connectionLimit: Rule = {
   },
   find: (model) =>
     perServer(model, shortConnections(model, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => ({
-      title: message`${briefServer} immediately closed ${say.counted(length, 'new connection')} from ${briefHosts}`,
+      title: message`${briefServer} immediately closed ${say.pluralize(length, 'new connection')} from ${briefHosts}`,
       text: [
-        message`${server} closed ${say.counted(length, 'new connection')} from ${clients} without sending any data`,
+        message`${server} closed ${say.pluralize(length, 'new connection')} from ${clients} without sending any data`,
         message`it kept older connections from the same address open`,
       ],
       probableCause: message`that address reached a connection limit (max.connections.per.ip)`,

@@ -13,7 +13,7 @@ import * as say from '../../findings/say.ts';
 import { isrExits } from '../../inference/brokers/isr.ts';
 import { isDuring, type Outage, outageAt, outageConnections } from '../../inference/brokers/outages.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { type ConnectionWords, perServer } from './shared/per-server.ts';
 
@@ -44,10 +44,10 @@ function lastByServer(connections: readonly Connection[]) {
   return new Map(connections.map(({ server, first }) => [server, first]));
 }
 
-const lastAccepted = derived((model) => lastByServer(tcpConnections(model).filter(({ answer }) => answer === 'accepted')));
-const firstServed = derived((model) => lastByServer(tcpConnections(model).filter(hasServerData).reverse()));
-const lastServed = derived((model) => lastByServer(tcpConnections(model).filter(hasServerData)));
-const workingHosts = derived((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
+const lastAccepted = memoized((model) => lastByServer(tcpConnections(model).filter(({ answer }) => answer === 'accepted')));
+const firstServed = memoized((model) => lastByServer(tcpConnections(model).filter(hasServerData).reverse()));
+const lastServed = memoized((model) => lastByServer(tcpConnections(model).filter(hasServerData)));
+const workingHosts = memoized((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
 
 function refusedConnections(model: Model): Connection[] {
   return tcpConnections(model).filter(
@@ -127,7 +127,7 @@ function describeClosed(model: Model, words: ConnectionWords, group: NonEmpty<Co
   const isServedLater = elapsed(last, lastServed(model).get(group[0].server) ?? null) > 0;
   const isHarmless = outage !== undefined || (isServedLater && elapsed(first, last) < TIMEOUT_MILLIS);
   return {
-    title: message`${words.briefServer} closed ${say.counted(group.length, 'new connection')} before the TLS handshake`,
+    title: message`${words.briefServer} closed ${say.pluralize(group.length, 'new connection')} before the TLS handshake`,
     text: [
       message`${words.server} closed ${words.connections} from ${words.clients} without replying to the ClientHello`,
       message`other connections to that address did use TLS`,

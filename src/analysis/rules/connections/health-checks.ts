@@ -32,7 +32,7 @@ export const healthChecks: Rule = {
     return perServer(model, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const areProbes = groupByFields(group, ({ host }) => host).every(isSpreadOut);
       return {
-        title: message`${briefHosts} opened ${say.counted(group.length, 'empty connection')} to ${briefServer}`,
+        title: message`${briefHosts} opened ${say.pluralize(group.length, 'empty connection')} to ${briefServer}`,
         text: [message`${clients} opened ${connections} to ${server}, and closed them without a request`],
         probableCause: areProbes && message`these are health checks`,
         routine: areProbes && message`health checks from ${briefHosts}`,

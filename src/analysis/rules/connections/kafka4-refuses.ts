@@ -22,12 +22,12 @@ export const kafka4Refuses: Rule = {
     for (const group of groupByFields(served, ({ request }) => request.client.id)) {
       const [{ request }] = group;
       const clients = unique(group, (each) => each.request.client);
-      const versions = say.listed(group.map((each) => message`${say.api(each.request.apiKey)} version ${each.apiVersion}`));
+      const versions = say.list(group.map((each) => message`${say.api(each.request.apiKey)} version ${each.apiVersion}`));
       const count = sumOf(group, ({ requests }) => requests);
       yield {
         title: message`${clientsInBrief([request.client])} uses request versions that Kafka 4 refuses`,
         text: [
-          message`${say.clients(clients)} sent ${say.counted(count, 'request')} with ${versions}`,
+          message`${say.clients(clients)} sent ${say.pluralize(count, 'request')} with ${versions}`,
           message`brokers of Kafka 4 refuse such requests`,
         ],
         about: { clients },

@@ -1,6 +1,6 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { derived } from '../../model/model.ts';
+import { memoized } from '../../model/model.ts';
 import { closedFor } from './shared/closings.ts';
 
 export const loginWanted: Rule = {
@@ -24,4 +24,4 @@ export const loginWanted: Rule = {
 };
 
 /** A listener that accepts a SASL login requires one on every connection. */
-const saslServers = derived(({ logins }) => new Set(Array.from(logins.all(), ({ request }) => request.server)));
+const saslServers = memoized(({ logins }) => new Set(Array.from(logins.all(), ({ request }) => request.server)));

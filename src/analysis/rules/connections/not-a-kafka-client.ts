@@ -24,7 +24,7 @@ export const notAKafkaClient: Rule = {
       yield {
         title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,
         text: [
-          message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${say.counted(group.length, 'connection')}`,
+          message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${say.pluralize(group.length, 'connection')}`,
           message`that listener speaks only the Kafka protocol`,
         ],
         about: { ...atServers(model, [server]), hosts: [host] },

@@ -20,15 +20,15 @@ export const responsesOutOfOrder: Rule = {
       const { server } = first.request;
       const requests = group.map(({ request }) => request);
       const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
-      const responses = say.counted(group.length, 'response');
+      const responses = say.pluralize(group.length, 'response');
       const isSkipped = !('correlationId' in first);
       yield findingFrom(requests, {
         title: isSkipped ? message`${briefListener} skipped ${responses}` : message`${briefListener} sent ${responses} out of order`,
         text: [
           isSkipped
-            ? message`${listener} responded to later requests on a connection, but the capture has no response to ${say.counted(group.length, 'earlier request')}`
+            ? message`${listener} responded to later requests on a connection, but the capture has no response to ${say.pluralize(group.length, 'earlier request')}`
             : message`${listener} responded out of order ${say.times(group.length)}`,
-          message`this affected ${say.listed(requests.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(requests.map(({ client }) => client))}`,
+          message`this affected ${say.list(requests.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(requests.map(({ client }) => client))}`,
           !isSkipped && message`the response with correlation id ${first.correlationId} came after the response to a later request`,
         ],
         about: atServers(model, [server]),

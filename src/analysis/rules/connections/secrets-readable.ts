@@ -49,8 +49,8 @@ export const secretsReadable: Rule = {
 };
 
 function describeSecrets(clients: readonly Client[], logins: number, others: number): OwnFields {
-  const otherSecrets = others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret');
-  const secrets = say.joined(' and ', logins > 0 && say.counted(logins, 'SASL login'), otherSecrets);
+  const otherSecrets = others > 0 && say.pluralize(others, logins > 0 ? 'other secret' : 'secret');
+  const secrets = say.joined(' and ', logins > 0 && say.pluralize(logins, 'SASL login'), otherSecrets);
   return {
     title: message`passwords or tokens of ${clientsInBrief(clients)} crossed the network in plaintext`,
     text: [
@@ -62,9 +62,9 @@ function describeSecrets(clients: readonly Client[], logins: number, others: num
 
 function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]): OwnFields {
   return {
-    title: message`${clientsInBrief(clients)} sent ${say.counted(keys.length, 'unknown broker config')} in plaintext`,
+    title: message`${clientsInBrief(clients)} sent ${say.pluralize(keys.length, 'unknown broker config')} in plaintext`,
     text: [
-      message`${say.clients(clients)} sent the value of ${say.listed(keys.map(say.configKey))} in plaintext`,
+      message`${say.clients(clients)} sent the value of ${say.list(keys.map(say.configKey))} in plaintext`,
       message`Apache Kafka defines no such broker config, so the value may be a plugin's secret`,
     ],
   };

@@ -41,7 +41,7 @@ export const serverSilent: Rule = {
       return {
         title: message`${briefHosts} got no reply when connecting to ${briefServer}`,
         text: [
-          message`${clients} sent ${say.counted(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
+          message`${clients} sent ${say.pluralize(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
           bootstrap && message`the bootstrap server ${say.server(bootstrap.request.server)} did respond, but no advertised address did`,
           ...comparedConnections(model, group),

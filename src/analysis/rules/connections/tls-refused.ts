@@ -1,4 +1,4 @@
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { carriesKafka, hasForeignPort, isTls, resolved, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { atServers } from '../../findings/rule.ts';
@@ -32,13 +32,13 @@ function* readableAlerts(model: Model): Generator<Finding> {
     if (alert === null || (version === null && alert.from === 'client' && closing.has(server))) continue;
     const isTraced = carriesKafka(model, server);
     if (hasForeignPort(server.address) && !isTraced) continue;
-    const connections = say.counted(count, 'connection');
+    const connections = say.pluralize(count, 'connection');
     const clients = hasOtherHosts ? message`several hosts` : say.hosts([host]);
     yield {
-      title: message`TLS with ${say.listener(model, server, 'short')} failed on ${connections} (${plain(alert.name)})`,
+      title: message`TLS with ${say.listener(model, server, 'short')} failed on ${connections} (${literal(alert.name)})`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${say.listener(model, server)}`,
-        message`the ${alert.from} ${plain(alert.words)} (alert ${plain(alert.name)})`,
+        message`the ${alert.from} ${literal(alert.words)} (alert ${literal(alert.name)})`,
         // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
         ...(hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }])),
       ],
@@ -56,7 +56,7 @@ function* readableAlerts(model: Model): Generator<Finding> {
 function encryptedAlerts(model: Model): Finding[] {
   return perServer(model, unexplainedTls(model, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
     return {
-      title: message`${briefHosts} aborted ${say.counted(group.length, 'TLS handshake')} with ${briefServer}`,
+      title: message`${briefHosts} aborted ${say.pluralize(group.length, 'TLS handshake')} with ${briefServer}`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client ended each handshake with an encrypted message that has the size of an alert`,

@@ -40,7 +40,7 @@ export const versionRefused: Rule = {
       yield findingFrom(requests, {
         title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
         text: [
-          message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${requestText}`,
+          message`${clientsAndHosts(clients, hosts)} sent ${say.pluralize(group.length, 'request')} with ${requestText}`,
           message`${say.listener(model, server)} closed the connection instead of responding`,
           why === 'version' && offer !== null && message`the broker does not support that version`,
           why === 'unnegotiated' &&

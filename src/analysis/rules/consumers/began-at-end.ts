@@ -123,7 +123,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
   const [isLatest, hadRecords] = [starts.every((each) => each.isLatest), starts.some((each) => each.hadRecords)];
   const isCertain = isLatest || starts.every((each) => each.isCertain);
   const did = !isCertain ? 'was not seen to read the earlier records' : hadRecords ? 'skipped the existing records' : 'began at the end';
-  const records = message`up to ${say.counted(skipped, 'earlier record')}${starts.length > 1 ? ' in total' : ''}`;
+  const records = message`up to ${say.pluralize(skipped, 'earlier record')}${starts.length > 1 ? ' in total' : ''}`;
   return findingFrom(requests, {
     title: message`share ${say.group(group)} ${did} of ${say.topic(topic)}`,
     text: [

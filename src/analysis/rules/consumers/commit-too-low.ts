@@ -55,7 +55,7 @@ function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding
     text: [
       message`${fullNames([{ request: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((lag) => lag.partition))}`,
-      rereads > 0 && message`the client fetched the last record again at the start of ${say.counted(rereads, 'connection')}`,
+      rereads > 0 && message`the client fetched the last record again at the start of ${say.pluralize(rereads, 'connection')}`,
     ],
     probableCause: message`the client commits the offset that it last processed, which is one too low`,
     about: { groups: [group], topics: [topic] },

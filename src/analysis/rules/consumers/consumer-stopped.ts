@@ -18,7 +18,7 @@ import { positionsOfGroup } from '../../inference/consumers/partition-consumers.
 import { wouldShow, wouldShowResponse } from '../../inference/coverage.ts';
 import type { StableOffsetWait } from '../../model/fetch-position.ts';
 import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
@@ -89,7 +89,7 @@ function delayOf(stall: CommitStall): number | null {
 }
 
 /** By client, the Fetch requests that it gave up by closing the connection, although they allowed the broker to wait longer. */
-const abandonedFetches = derived((model) => {
+const abandonedFetches = memoized((model) => {
   const abandoned = model.connections.unanswered.all().flatMap(({ request, allowedWait: { allowedMillis } }) => {
     const connection = request.apiKey === FETCH ? connectionOf(model, request) : undefined;
     if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(model, request, connection.ended)) return [];
@@ -166,14 +166,14 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const hasShorter = stalls.some((each) => each.hasShorter || isMuchShorter(each, stall));
 
   const duration = message`${hasShorter ? 'up to ' : ''}${say.duration(lengthOf(stall) * 1000)}`;
-  const where = say.listed([...byTopic.values()].map(say.partitions));
+  const where = say.list([...byTopic.values()].map(say.partitions));
   const effect = message`${say.group(group)} did not advance ${partitions.length === 1 ? message`from offset ${offset} ` : ''}in ${where} for ${duration}`;
   // If one of several members owns all the partitions, its name says more than their topics do.
   const { owner } = stall;
   const isOneOfSeveral = partitions.length > 1 && membersOf(model, group).length > 1 && stalls.every((each) => each.owner === owner);
   const briefWhere =
     owner?.end === null && isOneOfSeveral
-      ? message`${say.counted(partitions.length, 'partition')} of ${memberName(model, owner)}`
+      ? message`${say.pluralize(partitions.length, 'partition')} of ${memberName(model, owner)}`
       : countedPartitions(partitions);
   return {
     title: message`${say.group(group)} made no progress for ${duration} in ${briefWhere}`,
@@ -182,7 +182,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
       delay !== null
         ? message`it commits records about ${say.duration(Math.round(delay) * 1000)} after they were written`
         : usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
-      message`its lag there reached ${say.counted(records, 'record')}`,
+      message`its lag there reached ${say.pluralize(records, 'record')}`,
       whatConsumerDid(model, stall, members),
       abandoned &&
         message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
@@ -239,7 +239,7 @@ function whatConsumerDid(
     if (!isMuchShorter({ from, to }, { from, to: resumedAt })) return message`then the group resumed`;
     return message`the group resumed at an unknown time within the next ${say.duration((resumedAt - to) * 1000)}`;
   }
-  const names = say.listed(members.map((member) => memberName(model, member)));
+  const names = say.list(members.map((member) => memberName(model, member)));
   const who = owner ? names : committedOffset.committer && say.client(committedOffset.committer.client);
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
   if (who === null)

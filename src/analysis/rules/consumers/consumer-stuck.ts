@@ -18,7 +18,7 @@ import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { consumerKey, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { lagsOfConsumer, positionsOfConsumer, positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
 import type { Reread } from '../../model/fetch-position.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
 import { aboutConsumers, countedPartitions, fullNames, shortName } from './shared/wording.ts';
@@ -151,7 +151,7 @@ function* restarting(model: Model): Generator<Stuck> {
   }
 }
 
-const movedOffsets = derived((model) => {
+const movedOffsets = memoized((model) => {
   const moved = committedOffsetsOf(model).filter(({ committed }) => committed.first?.value !== committed.value);
   return groupBy(moved, ({ group }) => group);
 });
@@ -191,7 +191,7 @@ function otherSuspects(places: readonly PartitionOffset[], suspects: ReadonlyMap
   if (count === 0) return null;
   const where =
     count > MAX_NAMED_SUSPECTS
-      ? message`in ${say.counted(count, 'other partition')}`
+      ? message`in ${say.pluralize(count, 'other partition')}`
       : message`at ${offsetsInPartitions([...suspects].flatMap(([partition, offset]) => (named.has(partition) ? [] : { partition, offset })))}`;
   return message`the cause may also be ${where}, where the group did not advance either`;
 }
@@ -224,7 +224,7 @@ function describe(model: Model, same: NonEmpty<Stuck>, suspects?: ReadonlyMap<Pa
     text: [
       message`${fullNames([consumer])} ${isStuck} at ${offsetsInPartitions(places)}`,
       message`${reads}${isOver ? ', and then moved on' : ''}`,
-      !isOver && waiting > 1 && message`there are ${say.counted(waiting, 'record')} waiting`,
+      !isOver && waiting > 1 && message`there are ${say.pluralize(waiting, 'record')} waiting`,
       mayFail && places.length > 1 && message`the capture cannot tell which of these partitions caused it`,
       elsewhere,
     ],

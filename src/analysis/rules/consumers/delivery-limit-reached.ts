@@ -5,7 +5,7 @@ import { compareTimes } from '../../../request/instants.ts';
 import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/share-partitions.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
@@ -53,7 +53,7 @@ interface Discarded {
   readonly knownFrom: 'config' | 'archived' | 'default';
 }
 
-const deliveriesByGroup = derived((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));
+const deliveriesByGroup = memoized((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));
 
 function atLimit(model: Model, share: SharePartition, acquisition: Acquisition): Discarded | null {
   const { deliveryCount, isArchived, session, lastRequest } = acquisition;
@@ -94,10 +94,10 @@ function describe(all: NonEmpty<Discarded>): Finding {
   const expired = all.filter(({ outcome }) => outcome === 'expired');
   const requests = all.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
   return findingFrom(requests, {
-    title: message`${say.counted(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
+    title: message`${say.pluralize(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [
-      message`in ${say.topic(topic)}, ${say.listed(all.map(({ share, acquisition }) => offsetsIn(share, acquisition)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
-      message`on the last delivery, ${say.listed(all.map((each) => outcomeText(each, isOne)))}`,
+      message`in ${say.topic(topic)}, ${say.list(all.map(({ share, acquisition }) => offsetsIn(share, acquisition)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
+      message`on the last delivery, ${say.list(all.map((each) => outcomeText(each, isOne)))}`,
       isCertain
         ? message`that is the delivery limit (${say.configKey(LIMIT_KEY)}), so the group will not get ${isOne ? 'the record' : 'the records'} again`
         : message`that is the default delivery limit, and the capture shows no further delivery`,

@@ -1,5 +1,5 @@
 import { groupByFields, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -39,7 +39,7 @@ function loopOf({ busyLoopResponses: spins, rounds, latest, isLibrdkafka }: Fetc
 /** The setting that keeps the broker from waiting for records, if there is one. */
 function faultySetting({ minBytes, maxWaitMs, isLibrdkafka }: Loop): Message | null {
   if (minBytes <= 0) return message`fetch.min.bytes is ${minBytes}`;
-  return maxWaitMs < BUSY_LOOP_MILLIS ? message`${plain(waitKeyOf(isLibrdkafka))} is ${maxWaitMs}` : null;
+  return maxWaitMs < BUSY_LOOP_MILLIS ? message`${literal(waitKeyOf(isLibrdkafka))} is ${maxWaitMs}` : null;
 }
 
 function describe(same: NonEmpty<Loop>): Finding {
@@ -49,9 +49,9 @@ function describe(same: NonEmpty<Loop>): Finding {
   const { first, last } = spanOf(same);
   const setting = faultySetting(same[0]);
   return findingFrom(requests, {
-    title: message`${say.clientOrCount(clients)} sent ${say.counted(count, 'Fetch request')} in a busy loop`,
+    title: message`${say.clientOrCount(clients)} sent ${say.pluralize(count, 'Fetch request')} in a busy loop`,
     text: [
-      message`${say.clients(clients)} fetched in a busy loop and got ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
+      message`${say.clients(clients)} fetched in a busy loop and got ${say.pluralize(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
       setting && message`the broker does not wait for records because ${setting}`,
     ],
     count,

@@ -48,7 +48,7 @@ export const fetchSessionsLost: Rule = {
         const servers = requests.map(({ server }) => server);
         const count = sumOf(losses, (each) => each.count);
         yield findingFrom(requests, {
-          title: message`${say.clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
+          title: message`${say.clientOrCount(clients)} lost ${say.pluralize(count, 'fetch session')} at ${say.broker(broker)}`,
           text: [
             message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(model, first.request.server)}, and lost a fetch session each time`,
             !isEviction && message`the requests did not have the session epoch that the broker expected`,
@@ -77,5 +77,5 @@ function leakingAmong(fetchers: readonly Fetcher[]): Fetcher[] {
 function evictionCause(leaking: readonly Fetcher[]): Message {
   return leaking.length === 0
     ? message`the broker's session cache is full`
-    : message`the sessions were evicted by ${say.clients(leaking.map(clientOf))}, which opened ${say.counted(countOpened(leaking), 'session')} and never used one again`;
+    : message`the sessions were evicted by ${say.clients(leaking.map(clientOf))}, which opened ${say.pluralize(countOpened(leaking), 'session')} and never used one again`;
 }

@@ -14,7 +14,7 @@ import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts'
 import { lagsOfConsumer, startsIn } from '../../inference/consumers/partition-consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
@@ -99,7 +99,7 @@ function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
   );
 }
 
-const unansweredByEndpoint = derived(({ connections }) => groupBy(connections.unanswered.values(), ({ request }) => request.endpoint));
+const unansweredByEndpoint = memoized(({ connections }) => groupBy(connections.unanswered.values(), ({ request }) => request.endpoint));
 
 /** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
 function awaitsResponse(model: Model, { request: { endpoint, server, sentAt } }: FetchPosition, time: number): boolean {
@@ -126,7 +126,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
-      message`in the following ${say.duration((to - from) * 1000)}, ${say.counted(records, 'record')} arrived that it did not read`,
+      message`in the following ${say.duration((to - from) * 1000)}, ${say.pluralize(records, 'record')} arrived that it did not read`,
     ],
     doubt: stops.every((stop) => wasKeepingUp(stop.position))
       ? message`the capture cannot tell a hang from a pause or a reassignment`

@@ -15,7 +15,7 @@ import * as say from '../../findings/say.ts';
 import { waitsByCause } from '../../inference/brokers/outages.ts';
 import { lagsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { byTime, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { growingShareLags } from './shared/share-lag.ts';
@@ -216,7 +216,7 @@ function dominantPartition({ partitions, from, peak }: Growth): Partition | unde
 }
 
 /** The late responses to consumers that no outage explains. */
-const slowPolls = derived((model) =>
+const slowPolls = memoized((model) =>
   groupBy(
     [...waitsByCause(model)]
       .flatMap(([cause, all]) => (cause instanceof Server ? all : []))
@@ -250,7 +250,7 @@ function describe(model: Model, { requests, topic, group }: TopicLag, growth: Gr
   const delay = isRecovering ? null : delayBehind(model, requests, growth);
 
   const who = shortName({ request, group });
-  const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
+  const title = message`${who} fell ${say.pluralize(peak.value, 'record')} behind on ${say.topic(topic)}`;
   // The tables show the lag at the start and end of the capture, which also includes the records written since the last commit.
   const measured = group === null ? '' : ', measured at its commits';
   const recovery = ({ value }: Point) =>
@@ -260,8 +260,8 @@ function describe(model: Model, { requests, topic, group }: TopicLag, growth: Gr
   return {
     title,
     text: [
-      message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
-      message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.counted(produced, 'record')}`,
+      message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.pluralize(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
+      message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.pluralize(produced, 'record')}`,
       delay !== null &&
         message`responses to its requests were delayed by up to ${say.duration(delay)}, which can account for this much lag`,
       partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,

@@ -60,9 +60,9 @@ function describe(
   return findingFrom(requests, {
     title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
     text: [
-      message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${upTo}${say.counted(records, 'record')} of ${say.topic(topic)} before the lock expired`,
+      message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${upTo}${say.pluralize(records, 'record')} of ${say.topic(topic)} before the lock expired`,
       again > 0 && message`the broker delivered ${upTo}${say.number(again)} of them again`,
-      refused > 0 && message`it refused the late acknowledgement of ${upTo}${say.counted(refused, 'record')}`,
+      refused > 0 && message`it refused the late acknowledgement of ${upTo}${say.pluralize(refused, 'record')}`,
       message`the first lock to expire was on ${offsetsIn(share, first)}, and lasted ${say.duration(first.lockMillis)} (${say.configKey(LOCK_KEY)})`,
       refusedRenewal && message`the broker had refused to renew it${mayRenew === 'false' ? message`, because ${isDisabled}` : ''}`,
     ],

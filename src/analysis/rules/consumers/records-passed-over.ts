@@ -74,7 +74,7 @@ function describe(jumps: NonEmpty<Jump>): Finding {
   const skipped = jump.kind === 'forward' ? sumOf(jumps, ({ from, to, skippedBefore }) => to - from + skippedBefore) : 0;
 
   // Offsets also count transaction markers and compacted records, so the sentence says "up to".
-  const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
+  const did = skipped > 0 ? message`skipped up to ${say.pluralize(skipped, 'record')}` : message`fetched an out-of-range offset`;
   const effect = message`${fullNames(jumps)} ${did} in ${where}`;
   const requests = jumps.map((each) => each.request);
   return findingFrom(requests, {

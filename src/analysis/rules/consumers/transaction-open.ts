@@ -12,7 +12,7 @@ import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { aboutConsumers, fullNames } from './shared/wording.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
@@ -56,11 +56,11 @@ export const transactionOpen: Rule = {
   },
 };
 
-const writersByNumberAndServer = derived((model) =>
+const writersByNumberAndServer = memoized((model) =>
   groupBy(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
 );
-const writersByPartition = derived((model) => groupBy(writersOf(model), ({ partition }) => partition));
-const writersById = derived((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
+const writersByPartition = memoized((model) => groupBy(writersOf(model), ({ partition }) => partition));
+const writersById = memoized((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
 
 function* blockedIn(model: Model): Generator<Blocked> {
   for (const position of positionsOf(model)) {
@@ -119,7 +119,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
   const isOpen = message`${isPast ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
   const is = isPast ? 'was' : 'is';
   // Offsets also count transaction markers.
-  const unread = message`up to ${say.counted(records, 'record')}`;
+  const unread = message`up to ${say.pluralize(records, 'record')}`;
   return {
     title: message`an open transaction ${isPast ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
     text: [

@@ -1,5 +1,5 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
@@ -11,7 +11,7 @@ import { memberName } from '../../findings/wording/member-name.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import type { Member, Status } from '../../model/members.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { groupFields } from './shared/group-findings.ts';
 
 /**
@@ -55,7 +55,7 @@ const blockingStatuses = new Map<string, Explanation>([
   ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],
 ]);
 
-const failuresByClient = derived((model) => groupBy(failuresOf(model), ({ request }) => request.client));
+const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
 
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',
@@ -96,9 +96,9 @@ function blockedByStatus(model: Model, membership: Membership): Finding | null {
   const hasRecovered = members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
   const unknownTopics = clients.flatMap((client) => failuresByClient(model).get(client) ?? []).filter(({ code }) => code === UNKNOWN_TOPIC);
   return {
-    title: message`${name === 'STALE_TOPOLOGY' ? 'a member of ' : ''}Streams ${say.group(group)} got no tasks because ${plain(cause)}`,
+    title: message`${name === 'STALE_TOPOLOGY' ? 'a member of ' : ''}Streams ${say.group(group)} got no tasks because ${literal(cause)}`,
     text: [
-      message`the coordinator gave ${say.listed(blocked.map((each) => memberName(model, each)))} the status ${plain(name)}`,
+      message`the coordinator gave ${say.list(blocked.map((each) => memberName(model, each)))} the status ${literal(name)}`,
       message`it said ${say.quoted(detail)}`,
       hasRecovered && message`another member got tasks later`,
     ],
@@ -134,14 +134,14 @@ function idleMembers(model: Model, membership: Membership): Finding | null {
   const idle = empty.filter(({ assignment, lastRequest }) => elapsed(assignment?.since ?? null, lastRequest.answeredAt) > allowedMillis);
   const [member] = idle;
   if (member === undefined) return null;
-  const who = idle.length === 1 ? say.client(member.lastRequest.client) : say.counted(idle.length, 'member');
+  const who = idle.length === 1 ? say.client(member.lastRequest.client) : say.pluralize(idle.length, 'member');
   const when = idle.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
   return {
     title: message`${say.group(group)} ${idle.every((each) => isGone(model, each)) ? 'had' : 'has'} no partition for ${who}`,
     text: [
-      message`no partition was assigned to ${say.listed(idle.map((each) => memberName(model, each)))} in ${say.group(group)}${when}`,
+      message`no partition was assigned to ${say.list(idle.map((each) => memberName(model, each)))} in ${say.group(group)}${when}`,
       memberCount > partitionCount
-        ? message`the capture shows ${memberCount} members for ${say.counted(partitionCount, 'partition')} of ${say.topics(topics)}`
+        ? message`the capture shows ${memberCount} members for ${say.pluralize(partitionCount, 'partition')} of ${say.topics(topics)}`
         : message`the group subscribes to ${pattern === undefined ? say.topics(topics) : message`the pattern ${say.quoted(pattern)}`}`,
     ],
     about: { groups: [group], topics, clients: idle.map(({ lastRequest }) => lastRequest.client) },

@@ -101,6 +101,6 @@ function describeWrong(model: Model, group: Group, [first, ...others]: readonly 
   const who = participant.member ? memberName(model, participant.member) : message`member ${say.quoted(participant.memberId)}`;
   return [
     message`${who} in ${say.group(group)} subscribes to ${subscribed.length === 0 ? 'nothing' : say.topics(subscribed)}, but got ${say.partitions(partitions)}`,
-    others.length > 0 && message`the same happened to ${say.counted(others.length, 'other member')}`,
+    others.length > 0 && message`the same happened to ${say.pluralize(others.length, 'other member')}`,
   ];
 }

@@ -34,15 +34,15 @@ export const clientsFenced: Rule = {
         : message`transactional.id ${say.quoted(id)}`;
       const fenced = unique(fencings, (each) => each.request.client);
       const clients = [...new Set(fencings.flatMap((each) => [each.request.client, each.rival.client]))];
-      const users = say.listed(clients.map(say.clientOnHost));
+      const users = say.list(clients.map(say.clientOnHost));
       const errors = unique(fencings, (each) => each.errorCode);
       const count = sumOf(fencings, (each) => each.count);
-      const whom = clients.length === 1 ? message`at least one of them` : say.listed(fenced.map(say.clientOnHost));
+      const whom = clients.length === 1 ? message`at least one of them` : say.list(fenced.map(say.clientOnHost));
       yield {
         title: message`several clients use the same ${sharedId}`,
         text: [
           message`${clients.length === 1 ? message`several instances of ${users}` : users} use the same ${sharedId}`,
-          message`the broker fenced ${whom}, and refused ${say.counted(count, 'request')} with ${say.listed(errors.map(say.error))}`,
+          message`the broker fenced ${whom}, and refused ${say.pluralize(count, 'request')} with ${say.list(errors.map(say.error))}`,
         ],
         about: { groups: group ? [group] : [], clients, errors },
         count,
@@ -67,11 +67,11 @@ function describeRepeats(repeats: NonEmpty<RepeatedCommit>): Finding {
   const others = unique(repeats, (each) => each.transaction).length - 1;
   const ago = say.duration(elapsed(transaction.ended, request.sentAt));
   return findingFrom(requests, {
-    title: message`${say.counted(repeats.length, 'repeated commit')} got ${say.listed(errors.map(say.error))}, but the records were already committed`,
+    title: message`${say.pluralize(repeats.length, 'repeated commit')} got ${say.list(errors.map(say.error))}, but the records were already committed`,
     text: [
       message`${say.clientOnHost(request.client)} repeated the commit of transactional.id ${say.quoted(transaction.producer.transactionalId)} with an old producer epoch`,
       message`${say.client(transaction.client)} had committed that transaction ${ago} earlier`,
-      others > 0 && message`the same happened to ${say.counted(others, 'other transaction')}`,
+      others > 0 && message`the same happened to ${say.pluralize(others, 'other transaction')}`,
     ],
     probableCause: transaction.client !== request.client && message`a job was restored from a checkpoint or savepoint`,
     action: 'The refusal loses no records. If the application fails on it, check how its connector handles the error after a restore.',

@@ -1,4 +1,4 @@
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/memberships.ts';
@@ -37,10 +37,10 @@ export const groupStartedOver: Rule = {
       yield {
         title: rebalanced(group, rebalances),
         text: [
-          message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.listed(events)}` : ''}`,
+          message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.list(events)}` : ''}`,
           message`its members in the capture were ${say.clients(clients)}`,
         ],
-        probableCause: replaced && plain('this was a rolling deployment or restart'),
+        probableCause: replaced && literal('this was a rolling deployment or restart'),
         routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
         about: { groups: [group], clients },
         ...rebalances,
@@ -72,7 +72,7 @@ function changeTexts({ joined, gone }: Changes): Message[] {
   const left = gone.filter(hasLeft).length;
   return Object.entries({ joined: joined.length, left, 'dropped out': gone.length - left })
     .filter(([, count]) => count > 0)
-    .map(([what, count], index) => message`${index === 0 ? 'members ' : ''}${plain(what)} ${say.times(count)}`);
+    .map(([what, count], index) => message`${index === 0 ? 'members ' : ''}${literal(what)} ${say.times(count)}`);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { isNonEmpty, unique } from '../../../base/collections.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -114,8 +114,8 @@ function stableMillisAfter(model: Model, { members, participants, rebalancedAt, 
 /** Only a member that sent LeaveGroup, or the heartbeat that replaces it, has left. */
 function howGone(rejoins: readonly Rejoin[], consumers: number): Message {
   const [how, ...others] = unique(rejoins, ({ before }) => before.end?.how);
-  if (others.length > 0 || how === undefined) return plain('dropped out');
-  return how === 'left' ? plain('left') : message`${consumers === 1 ? 'was' : 'were'} removed`;
+  if (others.length > 0 || how === undefined) return literal('dropped out');
+  return how === 'left' ? literal('left') : message`${consumers === 1 ? 'was' : 'were'} removed`;
 }
 
 /** Whether the consumer restarts each time, and each new process commits all available records. */
@@ -125,7 +125,7 @@ function keepsUp({ commitsAllRecords, rejoins }: Loop): boolean {
 
 function whoRejoins(loops: readonly Loop[]): Message {
   const clients = loops.map(({ rejoins }) => (rejoins.at(-1) as Rejoin).after.request.client);
-  if (clients.length > 1) return message`${say.counted(clients.length, 'consumer')} (${say.clients(clients)})`;
+  if (clients.length > 1) return message`${say.pluralize(clients.length, 'consumer')} (${say.clients(clients)})`;
   const { id, host } = clients[0] as Client;
   const isRenamed = loops[0]?.rejoins.some(({ before }) => before.request.client.id !== id);
   return isRenamed ? message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},` : say.clientOnHost({ id, host });

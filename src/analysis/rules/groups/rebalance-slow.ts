@@ -199,7 +199,7 @@ function describe(model: Model, waits: NonEmpty<Wait>): Finding {
 /** `waited` begins a sentence: `group "a" waited 20 s in a rebalance`. */
 function wordsFor(model: Model, wait: Wait, waited: Message): Pick<Finding, 'title' | 'text' | 'probableCause'> {
   const { rebalance, reason, members, millis, partitions = [] } = wait;
-  const who = say.listed(members.map((member) => memberName(model, member)));
+  const who = say.list(members.map((member) => memberName(model, member)));
   const they = members.length === 1 ? 'that member' : 'those members';
   const [forLeader, forCoordinator] = [message`${waited} for its leader`, message`${waited} for its coordinator`];
   switch (reason) {
@@ -216,7 +216,7 @@ function wordsFor(model: Model, wait: Wait, waited: Message): Pick<Finding, 'tit
     case 'member-disconnected':
     case 'member-silent': {
       const did = reason === 'member-disconnected' ? 'closed its connection' : 'stopped sending heartbeats';
-      const kept = say.listed(groupByFields(partitions, ({ topic }) => topic).map(say.partitions));
+      const kept = say.list(groupByFields(partitions, ({ topic }) => topic).map(say.partitions));
       const text = [
         message`${who} ${did} without leaving ${say.group(rebalance.group)}`,
         message`the group rebalanced without it ${say.duration(millis)} later, after its session timeout`,
@@ -237,7 +237,7 @@ function wordsFor(model: Model, wait: Wait, waited: Message): Pick<Finding, 'tit
       return { title: message`${waited} for a session timeout`, text };
     }
     case 'static-member-gone': {
-      const instanceIds = say.listed(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
+      const instanceIds = say.list(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
       const text = [
         message`${waited} for ${who}, which did not rejoin`,
         message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,

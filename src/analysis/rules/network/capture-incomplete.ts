@@ -1,4 +1,4 @@
-import { message, plain } from '../../../contract/message.ts';
+import { literal, message } from '../../../contract/message.ts';
 import type { SummaryRecord } from '../../../contract/records.ts';
 import { hidesTraffic, totalOf, undecryptedConnections } from '../../../contract/unread.ts';
 import { unreadPhrases, unreadTexts } from '../../../contract/unread-words.ts';
@@ -48,7 +48,7 @@ function missingPackets(model: Model, { connections, frames }: SummaryRecord): G
   const missing = TITLES.flatMap(([diagnostic]) => unread.filter((each) => each.diagnostic === diagnostic));
   const title = TITLES.find(([diagnostic]) => diagnostic === missing[0]?.diagnostic)?.[1];
   if (title === undefined) return null;
-  const parts = unreadPhrases(missing).map(plain);
+  const parts = unreadPhrases(missing).map(literal);
   // Kafka would have been recognised between the gaps, unlike in packets that were all cut short.
   const isOfOtherProtocols = connections.kafka + frames.responses === 0 && missing.every(({ diagnostic }) => diagnostic === 'tcp-gap');
   const onlySide = onlyCapturedSide(model);
@@ -58,8 +58,8 @@ function missingPackets(model: Model, { connections, frames }: SummaryRecord): G
       message`the capture is incomplete, so findings may be missing`,
       onlySide !== null &&
         message`one direction is missing, as with the filter "${onlySide === 'requests' ? 'dst' : 'src'} port" instead of "port"`,
-      message`it has ${say.listed(parts.slice(0, 3))}`,
-      parts.length > 3 && message`it also has ${say.listed(parts.slice(3))}`,
+      message`it has ${say.list(parts.slice(0, 3))}`,
+      parts.length > 3 && message`it also has ${say.list(parts.slice(3))}`,
     ],
     count: totalOf(missing).count,
     ...(isOfOtherProtocols && { harm: null }),
@@ -68,13 +68,13 @@ function missingPackets(model: Model, { connections, frames }: SummaryRecord): G
 
 function limitReached(model: Model): Gap | null {
   const limited = unreadData(model).find(({ diagnostic }) => diagnostic === 'answer-limited');
-  const dropped = [...model.limits.dropped].map(([what, count]) => plain(`${count} ${what}`));
+  const dropped = [...model.limits.dropped].map(([what, count]) => literal(`${count} ${what}`));
   if (dropped.length === 0 && limited === undefined) return null;
   return {
     title: message`the capture exceeds a limit of the analysis`,
     text: [
       message`a limit was reached, so findings may be missing`,
-      message`the analysis dropped ${dropped.length > 0 ? say.listed(dropped) : 'some connections'}`,
+      message`the analysis dropped ${dropped.length > 0 ? say.list(dropped) : 'some connections'}`,
     ],
     count: limited?.count ?? 1,
   };
@@ -83,7 +83,7 @@ function limitReached(model: Model): Gap | null {
 function nothingRead({ packets, connections: { tls }, unread }: SummaryRecord): Gap {
   const nothing = message`no Kafka request could be read`;
   const absent = message`the capture has no ${packets === 0 ? 'packets' : 'Kafka connection'}`;
-  const undecrypted = unreadTexts(undecryptedConnections(unread)).map(plain);
+  const undecrypted = unreadTexts(undecryptedConnections(unread)).map(literal);
   const isEncrypted = undecrypted.length > 0;
   const why = tls === 0 ? absent : message`no TLS connection carried a Kafka request`;
   return {

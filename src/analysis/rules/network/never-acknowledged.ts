@@ -74,7 +74,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): Pick<Findin
   if (stalls.every(isUnconfirmed))
     return {
       title: message`full-size segments ${way('short')} did not arrive`,
-      text: [message`data ${way('full')} did not arrive on ${say.counted(connections, 'connection')}`, ...why],
+      text: [message`data ${way('full')} did not arrive on ${say.pluralize(connections, 'connection')}`, ...why],
       probableCause,
       doubt: message`the capture has no later packet of that connection, so it cannot tell whether the fault lasted`,
     };
@@ -83,7 +83,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): Pick<Findin
   const retransmissions = sumOf(stalls, (stall) => stall.retransmissions);
   // A capture taken beyond the point of loss sees only the retransmission that got through, so it can't count the failed ones.
   const hasFailures = stalls.some(({ evidence }) => (evidence?.failedRetransmissions ?? 0) > 0);
-  const despite = hasFailures ? message`, despite ${say.counted(retransmissions, 'retransmission')}` : '';
+  const despite = hasFailures ? message`, despite ${say.pluralize(retransmissions, 'retransmission')}` : '';
   const hasRecovered = stalls.every(({ outcome }) => outcome === 'recovered') && !signs.includes('fallback');
   return {
     title: message`traffic ${way('short')} stalled for ${time}`,

@@ -40,7 +40,7 @@ function describe(model: Model, fault: PathFault, { names, clientCount }: Partie
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
     text: [
       message`the network lost packets between ${names.client.full} and ${names.server.full} for ${say.duration(fault.millis)}`,
-      message`at least ${say.number(lost)} of ${say.counted(sent, 'segment')} (${percent} %) had to be retransmitted`,
+      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} (${percent} %) had to be retransmitted`,
       say.joined(', and ', message`that delayed data by up to ${say.duration(longestMillis)}`, produce),
       withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],

@@ -20,7 +20,7 @@ export const resetInTransit: Rule = {
       const { client, server } = names;
       const [ttl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
       const allegedSender = otherSide(stalls[0]?.sender ?? 'client');
-      const connections = say.counted(stalls.length, 'connection');
+      const connections = say.pluralize(stalls.length, 'connection');
       const interrupted = stalls.filter(({ millis }) => millis > 0).length;
       const circumstances = say.joined(
         ', and ',

@@ -1,6 +1,6 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
@@ -37,8 +37,8 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   const sender = fault.episodes[0]?.sender ?? 'client';
   const [from, to] = fromAndTo(parties, sender);
   const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
-  const flight = plain(bytesText(Math.round(total('amount') / total('events'))));
-  const rate = plain(`${bytesText(Math.round((1000 * total('amount')) / total('millis')))}/s`);
+  const flight = literal(bytesText(Math.round(total('amount') / total('events'))));
+  const rate = literal(`${bytesText(Math.round((1000 * total('amount')) / total('millis')))}/s`);
   const produce = sender === 'client' && slowestProduce(model, fault, 2 * rttMillis);
   const isScaleKnown = total('confirmed') + total('contradicted') > 0;
   return {

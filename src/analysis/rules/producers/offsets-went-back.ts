@@ -46,7 +46,7 @@ function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {
 function mayBeRetried(losses: NonEmpty<Loss>): Finding {
   const { subject, count, setting, acknowledged, continued } = factsOf(losses);
   return lossFinding(losses, {
-    title: message`${subject} may have lost ${say.counted(count, 'record')} written with ${setting}`,
+    title: message`${subject} may have lost ${say.pluralize(count, 'record')} written with ${setting}`,
     text: [
       acknowledged,
       ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} was truncated below ${recordsAtOffsets(own)}`),

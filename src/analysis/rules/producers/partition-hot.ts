@@ -69,7 +69,7 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
   return findingFrom([request.client === producer.client ? producer : request], {
     title: message`${name} received ${Math.floor((100 * records) / totalRecords)} % of the records`,
     text: [
-      message`${name} took ${say.number(records)} of the ${say.counted(totalRecords, 'record')} written to ${among}`,
+      message`${name} took ${say.number(records)} of the ${say.pluralize(totalRecords, 'record')} written to ${among}`,
       flows.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
     ],
     // Each of several producers can stick to another partition at the same time.

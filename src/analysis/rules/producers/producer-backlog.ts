@@ -66,7 +66,7 @@ export const producerBacklog: Rule = {
   sumUp(findings, model) {
     const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
     const [first, ...others] = byService(model, clients, (client) => client);
-    const who = first && others.length === 0 ? first.id : say.counted(new Set(clients).size, 'client');
+    const who = first && others.length === 0 ? first.id : say.pluralize(new Set(clients).size, 'client');
     const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
     return {
       title: message`producer backlogs delayed the records of ${who} by up to ${growth}`,

@@ -32,15 +32,15 @@ export const recordsDuplicated: Rule = {
       const records = sumOf(group, (each) => each.records);
       const distinct = sumOf(group, (each) => each.distinctRecords);
       const batches = sumOf(group, (each) => each.batches);
-      const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(distinct, 'record')} ${distinct < records ? 'more than once' : 'twice'} to ${say.topics(topics)}`;
+      const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.pluralize(distinct, 'record')} ${distinct < records ? 'more than once' : 'twice'} to ${say.topics(topics)}`;
       const after = errorCode ? say.error(errorCode) : say.duration(elapsed(request.sentAt, retry.request.sentAt));
       const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
-      const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);
+      const where = topics.length > 1 ? say.pluralize(topics.length, 'topic') : say.topics(topics);
       yield findingFrom(requests, {
-        title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.counted(records, 'duplicate record')}`,
+        title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.pluralize(records, 'duplicate record')}`,
         text: [
           effect,
-          message`the producer is not idempotent, and sent ${say.counted(batches, 'batch')} again${batches > 1 ? ', the first' : ''} after ${after}`,
+          message`the producer is not idempotent, and sent ${say.pluralize(batches, 'batch')} again${batches > 1 ? ', the first' : ''} after ${after}`,
           isProven
             ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
             : errorCode === 0

@@ -39,7 +39,7 @@ function describe(model: Model, losses: NonEmpty<Loss>): Finding {
   const election = successors.length > 0 && forcedElection(model, losses);
   const mayBeUnclean = acks !== 1 && successors.length > 0 && !election;
   return lossFinding(losses, {
-    title: message`${subject} lost at least ${say.counted(count, 'acknowledged record')} written with ${setting}`,
+    title: message`${subject} lost at least ${say.pluralize(count, 'acknowledged record')} written with ${setting}`,
     text: [
       acknowledged,
       ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} lost ${recordsAtOffsets(own)}`),

@@ -40,7 +40,7 @@ export const timestampsSkewed: Rule = {
       const topics = unique(group, (each) => each.topic);
       const requests = group.flatMap((each) => [each.request, each.lastRequest]);
       const clients = requests.map(({ client }) => client);
-      const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
+      const wrote = message`${say.clients(clients)} wrote ${say.pluralize(records, 'record')} to ${say.topics(topics)}`;
       const skew = say.duration(Math.abs(skewOf(request, timestamp)));
       const wrongDate = isAhead(first) ? 'far in the future' : 'in 1970';
       // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.

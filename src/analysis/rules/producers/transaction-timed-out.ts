@@ -36,13 +36,13 @@ function describe(model: Model, timeouts: Timeouts): Finding {
   const timeout = say.duration(timeoutMillis ?? 0);
   const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
   const setting = message`${say.configKey('transaction.timeout.ms')} is ${timeout}`;
-  const held = records > 0 ? message`, with ${say.counted(records, 'record')} in ${say.topics(topics)}` : '';
+  const held = records > 0 ? message`, with ${say.pluralize(records, 'record')} in ${say.topics(topics)}` : '';
   const abort = message`the coordinator aborted ${count === 1 ? 'the transaction' : message`all ${count} transactions`}${held}`;
   // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
   const isAbortSeen = transactions.every((each) => each.hasMarker);
   const error = refusals && message`${say.api(refusals.firstRequest.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
   return {
-    title: message`${count === 1 ? 'a transaction' : say.counted(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
+    title: message`${count === 1 ? 'a transaction' : say.pluralize(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
     text: [
       message`${transaction} got no commit or abort from the client for ${say.duration(millis)}, and ${setting}`,
       pause > millis / 2 && message`the capture shows nothing added to it in the last ${say.duration(pause)}`,

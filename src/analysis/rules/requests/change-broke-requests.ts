@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { aclResourceMessage, quotaMessage, quotaValueMessage } from '../../../contract/access-words.ts';
-import { type Message, message, plain } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -91,7 +91,7 @@ function endingChange(causingChange: CausingChange, { failures, last }: ErrorSum
 
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {
   const held = 'resource' in cause.change && cause.request && fix.request && say.duration(elapsed(cause.at, fix.at));
-  const action = message`${fix.request ? say.actor(fix.request) : 'somebody'} ${plain(fixText(fix, cause))}`;
+  const action = message`${fix.request ? say.actor(fix.request) : 'somebody'} ${literal(fixText(fix, cause))}`;
   return message`this lasted until ${action}${held ? message`, ${held} after the change` : ''}`;
 }
 
@@ -128,7 +128,7 @@ function ofOperation(model: Model, operation: Operation, failure: Failure): Desc
   const about = aboutOperations([operation]);
   const lockout = lockoutOf(model, operation, failure);
   return {
-    clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
+    clause: isQuota ? message`quota ${literal(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle([operation]),
     text: [
       message`${say.actor(operation.request)} ${operationMessage(operation)}`,
       exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,

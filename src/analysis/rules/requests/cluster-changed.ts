@@ -49,7 +49,7 @@ function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Find
   return {
     title: increaseMessage(alike),
     text: [
-      message`brokers listed ${say.counted(from.count, 'partition')} for ${say.topics(topics)}, and later ${say.number(to.count)}`,
+      message`brokers listed ${say.pluralize(from.count, 'partition')} for ${say.topics(topics)}, and later ${say.number(to.count)}`,
       ...increaseSourceSentences(alike),
       newPartitionsSentence(topics.flatMap((each) => writtenPartitions(model, each, from.count, to.count))),
     ],

@@ -1,5 +1,5 @@
 import { unique } from '../../../base/collections.ts';
-import { message, plain, typed } from '../../../contract/message.ts';
+import { literal, message, typed } from '../../../contract/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
@@ -28,17 +28,17 @@ function describe(model: Model, summary: ErrorSummary): Finding {
   const brokers = unique(failures, ({ broker }) => broker);
   const logins = failures.flatMap(({ details }) => details.login ?? []);
   const users = unique(logins, ({ user }) => user).flatMap((user) => (user === null ? [] : [typed('user', user)]));
-  const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [plain(mechanism)] : []));
+  const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [literal(mechanism)] : []));
   const refuser = servers.length === 1 ? say.listener(model, failure.request.server) : say.brokers(brokers);
   const credentials = say.joined(
     ' ',
-    users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.listed(users)}`,
-    mechanisms.length > 0 && message`with mechanism ${say.listed(mechanisms)}`,
+    users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.list(users)}`,
+    mechanisms.length > 0 && message`with mechanism ${say.list(mechanisms)}`,
   );
   return errorFinding(summary, {
     title: message`the SASL login of ${say.clientsInBrief(clients)} failed ${say.times(count)}`,
     text: [
-      message`${refuser} refused the login of ${say.clients(clients)} ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
+      message`${refuser} refused the login of ${say.clients(clients)} ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
       credentials.length > 0 && message`the ${say.plural(clients.length, 'client')} tried to log in ${credentials}`,
       ...reasonSentences(failure),
       failures.every(({ details }) => details.hasOtherNonce) &&

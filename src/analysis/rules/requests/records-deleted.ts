@@ -8,7 +8,7 @@ import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from '../../inference/requests/operations.ts';
 import { replacements } from '../../inference/requests/replacements.ts';
-import { derived, type Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 
 /** A test creates, uses and deletes its topic within this time. */
 const TEMPORARY_TOPIC_MILLIS = 60_000;
@@ -33,7 +33,7 @@ export const recordsDeleted: Rule = {
   },
 };
 
-const replacingDeletions = derived((model) => new Set(replacements(model).map(({ deletion }) => deletion)));
+const replacingDeletions = memoized((model) => new Set(replacements(model).map(({ deletion }) => deletion)));
 
 /**
  * Whether this rule reports an operation. Other rules report a topic deletion that made requests fail, or after which the topic was created

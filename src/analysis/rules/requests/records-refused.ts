@@ -65,7 +65,7 @@ function describeErrors(model: Model, summary: ErrorSummary): Finding {
 
 function titleOf({ failure, clients, resources, count, responses, isResent }: ErrorSummary): Message {
   const error = say.error(failure.code);
-  if (isResent) return message`${say.clientsInBrief(clients)} had to split ${say.counted(count, 'batch')} after ${error}`;
+  if (isResent) return message`${say.clientsInBrief(clients)} had to split ${say.pluralize(count, 'batch')} after ${error}`;
   const target = resources.count > 0 ? message`to ${resources.brief}` : message`from ${say.clientsInBrief(clients)}`;
   return message`Produce ${target} failed ${say.times(responses)} with ${error}`;
 }
@@ -88,7 +88,7 @@ function describeCloses(model: Model, closes: NonEmpty<ReturnType<typeof unackno
   const clients = unique(requests, ({ client }) => client);
   const servers = unique(requests, ({ server }) => server);
   const { brokers } = atServers(model, servers);
-  const connections = say.counted(requests.length, 'connection');
+  const connections = say.pluralize(requests.length, 'connection');
   const closer = servers.length === 1 ? say.listener(model, request.server) : say.brokers(brokers);
   const large = oversizedProduces(model, requests);
   const limits = topics.map(({ name }) =>
@@ -101,7 +101,7 @@ function describeCloses(model: Model, closes: NonEmpty<ReturnType<typeof unackno
       message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
       message`${closer} closed the connection right after one of these requests ${say.times(requests.length)}`,
       large &&
-        message`the requests before a close had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.counted(large.others, 'other Produce request')} had at most ${say.bytes(large.largestOtherBytes)}`,
+        message`the requests before a close had ${say.atLeast(large.sizes, say.bytes)} each, while ${say.pluralize(large.others, 'other Produce request')} had at most ${say.bytes(large.largestOtherBytes)}`,
       message`with acks=0, closing the connection is a broker's only way to report an error`,
     ],
     probableCause: large?.sizes.every(mayExceedLimit)

@@ -73,7 +73,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const isPlural = principals.length > 0 ? principals.length > 1 : clients.length > 1;
   const who =
     principals.length > 0
-      ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(principalName))}`
+      ? message`${say.plural(principals.length, 'principal')} ${say.list(principals.map(principalName))}`
       : message`the ${say.plural(clients.length, 'client')}`;
   const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.request.apiKey, acls[0]) : null;
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
@@ -81,8 +81,8 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   return errorFinding(summary, {
     title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1, further !== null)}`,
     text: [
-      message`${say.listed(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
-      message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.listed(acls.map(aclMessage)) : 'these requests'}`,
+      message`${say.list(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
+      message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.list(acls.map(aclMessage)) : 'these requests'}`,
       ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
       !hasAcl && further,
       mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
@@ -117,5 +117,5 @@ function briefAcls(acls: readonly MissingAcl[], hasAcl: boolean, isPlural: boole
   if (first === undefined) return message`${verb} an ACL`;
   if (mayNeedMore && !hasAcl && first.name !== null) return message`${verb} an ACL for ${aclResourceMessage(first)}`;
   if (acls.length === 1) return message`${verb} ${hasAcl ? '' : 'an ACL for '}${aclMessage(first)}`;
-  return message`${verb} ${say.counted(acls.length, hasAcl ? 'operation' : 'ACL')}, including ${aclMessage(first)}`;
+  return message`${verb} ${say.pluralize(acls.length, hasAcl ? 'operation' : 'ACL')}, including ${aclMessage(first)}`;
 }

@@ -45,7 +45,7 @@ export const throttled: Rule = {
         title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
         text: [
           effectSentence(summary),
-          message`brokers reported the throttling in their responses to ${say.listed(apis.map(say.api))}`,
+          message`brokers reported the throttling in their responses to ${say.list(apis.map(say.api))}`,
           ...sentences,
         ],
         probableCause,

@@ -1,5 +1,5 @@
 import { unique } from '../../../../base/collections.ts';
-import { message, plain } from '../../../../contract/message.ts';
+import { literal, message } from '../../../../contract/message.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
@@ -9,11 +9,11 @@ import * as say from '../../../findings/say.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
 import { describeWaits } from './wait-finding.ts';
 
-const consumedTopics = derived((model) => unique(committedOffsetsOf(model), ({ topic }) => topic));
+const consumedTopics = memoized((model) => unique(committedOffsetsOf(model), ({ topic }) => topic));
 
 /** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
 export function describeOutage(model: Model, outage: Outage) {
@@ -34,7 +34,7 @@ export function describeOutage(model: Model, outage: Outage) {
   return {
     broker: say.broker(broker),
     /** `the broker` or `the controller`. */
-    theNode: plain(broker.isController ? 'the controller' : 'the broker'),
+    theNode: literal(broker.isController ? 'the controller' : 'the broker'),
     succession:
       successor &&
       message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${say.duration(elapsed(first, successor.at))} later`,

@@ -1,5 +1,5 @@
 import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { message, plain } from '../../../../contract/message.ts';
+import { literal, message } from '../../../../contract/message.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { Server } from '../../../../request/server.ts';
 import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
@@ -22,7 +22,7 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const brokers = unique(group, ({ broker }) => broker);
   const clients = unique(requests, ({ client }) => client);
   const millis = maxOf(group, (wait) => wait.millis);
-  const apis = say.listed(unique(requests, ({ apiKey }) => apiKey).map(say.api));
+  const apis = say.list(unique(requests, ({ apiKey }) => apiKey).map(say.api));
   const isOne = group.length === 1;
   const ids = unique(clients, ({ id }) => id);
   const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
@@ -30,14 +30,14 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
     /** `3 Produce requests of client "shop"` */
     requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
     /** `3 responses to Produce` */
-    responses: message`${say.counted(group.length, 'response')} to ${apis}`,
-    were: plain(isOne ? 'was' : 'were'),
+    responses: message`${say.pluralize(group.length, 'response')} to ${apis}`,
+    were: literal(isOne ? 'was' : 'were'),
     clients: senders,
     /** The brokers with their addresses. */
-    listeners: say.listed(servers.map((server) => say.listener(model, server))),
+    listeners: say.list(servers.map((server) => say.listener(model, server))),
     /** `10 s`; `up to 10 s` for several waits. */
     duration: message`${isOne ? '' : 'up to '}${say.duration(millis)}`,
-    titleBrokers: brokers.length > TITLE_BROKERS ? say.counted(brokers.length, 'broker') : say.brokers(brokers),
+    titleBrokers: brokers.length > TITLE_BROKERS ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers),
     titleClients: say.clientOrCount(clients),
   };
   const effect = message`${isOne ? 'one ' : ''}${apis} ${say.plural(group.length, 'request')} of ${words.clients} waited ${words.duration}`;

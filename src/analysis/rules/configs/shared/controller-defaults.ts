@@ -1,7 +1,7 @@
 import { groupByFields } from '../../../../base/collections.ts';
 import type { ConfigWrite } from '../../../../configs/facts.ts';
 import { isAccepted } from '../../../../configs/writes.ts';
-import { message, plain } from '../../../../contract/message.ts';
+import { literal, message } from '../../../../contract/message.ts';
 import { isDefaultConfig } from '../../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
@@ -35,12 +35,12 @@ export function controllerDefaultFindings(model: Model): Finding[] {
     return groups.map((alike): Finding => {
       const [{ write, count, broker }] = alike;
       const writes = alike.map((each) => each.write);
-      const [name, got] = [say.configKey(key), say.counted(count, noun)];
+      const [name, got] = [say.configKey(key), say.pluralize(count, noun)];
       return {
         ...writeFinding(model, writes, [key]),
         title: message`${resourcesInShort(writes)} got ${got} from the controller's ${name}, not the broker's ${Number(broker.state.value)}`,
         text: [
-          message`${say.actor(write)} created ${resourcesMessage(writes)} without a ${plain(setting)}, and got ${got}`,
+          message`${say.actor(write)} created ${resourcesMessage(writes)} without a ${literal(setting)}, and got ${got}`,
           message`for such a request, the controller uses its own ${name}`,
           message`for ${resourcesMessage([broker])}, ${name} was ${sourcedMessage(broker.resource, key, broker.state)}, which counts only for automatically created topics`,
         ],

@@ -5,11 +5,11 @@ import { isAfter } from '../../../../request/instants.ts';
 import { partitionChanges } from '../../../entities/replicas.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
 
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 
 /** The changes of each topic's partitions that added or removed replicas. */
-const resizes = derived((model) =>
+const resizes = memoized((model) =>
   groupBy(
     partitionChanges(model).filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
     ({ topic }) => topic,

@@ -1,6 +1,6 @@
 import { isOneBroker } from '../../../../configs/values.ts';
 import { valuesMessage } from '../../../../configs/wording.ts';
-import { type Message, message, plain } from '../../../../contract/message.ts';
+import { literal, type Message, message } from '../../../../contract/message.ts';
 import { entitiesOfConfigs } from '../../../entities/resources.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -30,11 +30,11 @@ export function staticFinding(model: Model, values: readonly StaticChange[], { t
     ...advice,
     title: titleOf(say.brokers(brokers)),
     text: [
-      message`${say.brokers(brokers)} changed ${say.listed(details)}`,
+      message`${say.brokers(brokers)} changed ${say.list(details)}`,
       others.length > 0 && message`the values of ${keysMessage(others)} changed too`,
-      plain('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
+      literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
       inheriting.length > 0 && message`this changed the value of ${resourcesMessage(inheriting)}`,
-      all.some(({ broker }) => broker !== null) && plain('another broker reported a different value afterwards'),
+      all.some(({ broker }) => broker !== null) && literal('another broker reported a different value afterwards'),
       consequence,
     ],
     keys: inheriting.map(({ key }) => key),

@@ -16,7 +16,7 @@ import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../i
 import { faultBehind } from '../../../inference/network/path-faults.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
 import type { Unanswered } from '../../../model/connections.ts';
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import { versionKey } from '../../../model/requests.ts';
 import { comparedUnanswered } from './connection-peers.ts';
 
@@ -49,10 +49,10 @@ const NOT_CAUSED_BY_REQUEST: readonly Closing['why'][] = ['unknown', 'idle', 'st
 /** The reasons for which a comparison with a working client may help. */
 const COMPARED_WITH_PEER: readonly Closing['why'][] = ['unknown', 'login-missing'];
 
-const closedRequests = derived(({ connections }) => connections.unanswered.all().filter(({ isEndedByClose }) => isEndedByClose));
+const closedRequests = memoized(({ connections }) => connections.unanswered.all().filter(({ isEndedByClose }) => isEndedByClose));
 
 /** The closings that are not explained by an outage, a network fault, a connection limit or a protocol mismatch. */
-export const closings = derived((model): Closing[] => {
+export const closings = memoized((model): Closing[] => {
   const requests = closedRequests(model);
   const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ request }) => request.endpoint));
   const limited = new Set(shortConnections(model, 'rejected').map(([first]) => pathKey(first)));
@@ -80,7 +80,7 @@ function serverVersionKey({ server, apiKey }: Pick<RequestInfo, 'server' | 'apiK
 }
 
 /** The versions to which a server responded, if only with UNSUPPORTED_VERSION (KIP-511). They are not why it closes a connection. */
-const answeredVersions = derived(({ requests, profiles }) => {
+const answeredVersions = memoized(({ requests, profiles }) => {
   const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
   const keys = new Set(refused.map(({ request, apiVersion }) => serverVersionKey(request, apiVersion)));
   for (const { served } of profiles.all())
@@ -90,7 +90,7 @@ const answeredVersions = derived(({ requests, profiles }) => {
 });
 
 /** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
-const closedRequestsByHost = derived((model) =>
+const closedRequestsByHost = memoized((model) =>
   groupBy(inOrder(closedRequests(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
 
@@ -131,8 +131,8 @@ export function closedFor(model: Model, why: Closing['why'], explain: (group: No
     const clients = unique(requests, ({ client }) => client);
     const closed = unique(requests, (each) => connectionOf(model, each));
     const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
-    const connections = say.counted(closed.length, 'connection');
-    const unanswered = message`${say.clients(clients)} got no response to ${say.listed(requests.map(({ apiKey }) => say.api(apiKey)))}`;
+    const connections = say.pluralize(closed.length, 'connection');
+    const unanswered = message`${say.clients(clients)} got no response to ${say.list(requests.map(({ apiKey }) => say.api(apiKey)))}`;
     const delay =
       afterMillis >= NOTABLE_WAIT_MILLIS &&
       message`the ${closed.length === 1 ? '' : 'first '}connection ended ${say.duration(afterMillis)} after the request`;

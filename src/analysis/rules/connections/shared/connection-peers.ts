@@ -8,13 +8,13 @@ import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { MAX_LOGIN_RESPONSES } from '../../../inference/connections/short-connections.ts';
 import type { Unanswered } from '../../../model/connections.ts';
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 
 /** The members of a failed connection that the comparison needs. */
 type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
 /** The latest working connection of each host to each server. */
-const working = derived((model) => {
+const working = memoized((model) => {
   const all = tcpConnections(model).filter((connection) => isWorking(model, connection));
   const latest = Array.from(groupBy(all, ({ host, server }) => `${host} ${server}`).values(), (same) =>
     same.reduce((one, other) => (isAfter(other.last, one.last) ? other : one)),

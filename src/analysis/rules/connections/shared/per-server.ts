@@ -42,7 +42,7 @@ export function perServer(
       briefServer: say.listener(model, server, 'short'),
       clients: clientsAndHosts(clients, hosts),
       briefHosts: say.hostsInBrief(hosts),
-      connections: say.counted(group.length, 'connection'),
+      connections: say.pluralize(group.length, 'connection'),
     };
     return {
       count: group.length,
@@ -62,12 +62,12 @@ export function clientsAndHosts(all: readonly Client[], hosts: readonly string[]
   // The snapshot length may have truncated a client id, which is then null.
   const clients = all.filter(({ id }) => id !== null);
   if (unique(clients, ({ host }) => host).length < hosts.length) return say.hosts(hosts);
-  return message`${say.clientIds(clients)} on ${say.listed(hosts.map(say.host))}`;
+  return message`${say.clientIds(clients)} on ${say.list(hosts.map(say.host))}`;
 }
 
 /** `client "a"`, `3 clients` */
 export function clientsInBrief(clients: readonly Client[]): Message {
   const [client, ...others] = new Set(clients);
-  if (client === undefined || others.length > 0) return say.counted(others.length + 1, 'client');
+  if (client === undefined || others.length > 0) return say.pluralize(others.length + 1, 'client');
   return client.id ? message`client ${say.clientId(client.id)}` : say.hosts([client.host]);
 }

@@ -23,9 +23,9 @@ export function* growingShareLags(model: Model): Generator<Finding> {
     const millis = elapsed(first, last);
     if (to - from < MIN_GROWTH_RECORDS || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
     yield findingFrom(requests, {
-      title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.counted(to, 'record')}`,
+      title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.pluralize(to, 'record')}`,
       text: [
-        message`the broker reported a lag of ${say.counted(from, 'record')} for share ${say.group(group)} in ${say.partitions(offsets.map(({ partition }) => partition))}`,
+        message`the broker reported a lag of ${say.pluralize(from, 'record')} for share ${say.group(group)} in ${say.partitions(offsets.map(({ partition }) => partition))}`,
         message`after ${say.duration(millis)} it reported ${say.number(to)}`,
       ],
       about: { groups: [group], topics: [topic], clients: [] },

@@ -20,7 +20,7 @@ export function fullNames(consumers: readonly Consumer[]): Message {
     groupBy(consumers, ({ group }) => group),
     ([group, same]) => say.joined(' of ', say.clients(same.map(({ request }) => request.client)), group && say.group(group)),
   );
-  return say.listed(names);
+  return say.list(names);
 }
 
 export function aboutConsumers(consumers: readonly Consumer[]): Required<Pick<About, 'clients' | 'groups'>> {
@@ -30,6 +30,6 @@ export function aboutConsumers(consumers: readonly Consumer[]): Required<Pick<Ab
 /** For titles: `1 partition of topic "a"`, `9 partitions of 3 topics` */
 export function countedPartitions(all: readonly Partition[]): Message {
   const [first, ...others] = new Set(all.map(({ topic }) => topic));
-  const topics = first && others.length === 0 ? say.topic(first) : say.counted(others.length + 1, 'topic');
-  return message`${say.counted(new Set(all).size, 'partition')} of ${topics}`;
+  const topics = first && others.length === 0 ? say.topic(first) : say.pluralize(others.length + 1, 'topic');
+  return message`${say.pluralize(new Set(all).size, 'partition')} of ${topics}`;
 }

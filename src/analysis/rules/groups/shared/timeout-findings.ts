@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
-import { type Message, message, plain } from '../../../../contract/message.ts';
+import { literal, type Message, message } from '../../../../contract/message.ts';
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
@@ -14,7 +14,7 @@ import { offsetsInPartitions } from '../../../findings/wording/partition-offsets
 import { type PollTimeout, pollIntervalCausingRemoval, type Wait } from '../../../inference/groups/poll-timeouts.ts';
 import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
 import { successorOf } from '../../../inference/groups/timeouts.ts';
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import { groupFields, rebalanced } from './group-findings.ts';
 
 // The findings of `group-unsettled` about members that lost their membership to a timeout.
@@ -60,7 +60,7 @@ export function describeRemovals(model: Model, membership: Membership, removals:
         ? message`${timeout.isOwn ? 'the session timeout is' : 'another member has a session timeout of'} ${limit}`
         : message`the capture does not show the session timeout`,
       errors.length > 0
-        ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.listed(errors.map(say.error))}`
+        ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`
         : message`the consumer then joined as a new member`,
       errors.length > 0 && successorOf(model, member) !== undefined && message`the same process then joined again as a new member`,
       member.end?.request === member.request &&
@@ -85,7 +85,7 @@ function titleOfRemovals(group: Group, count: number, { millis, timeout }: Remov
     return message`heartbeats in ${say.group(group)} stopped at max.poll.interval.ms (${say.duration(pollMillis)}), and the session expired${often}`;
   if (timeout !== null)
     return message`session timeout (${say.duration(timeout.millis)}) expired${often} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`;
-  const sessions = count === 1 ? 'a session' : say.counted(count, 'session');
+  const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
   return message`the coordinator ended ${sessions} of ${say.group(group)} after ${say.duration(millis)} without a heartbeat`;
 }
 
@@ -107,8 +107,8 @@ export function describePollTimeouts(
   const { text, ...fields } = commonFields(model, membership, timeouts, span, loop);
   const { clients } = fields.about;
 
-  const who = clients.length === 1 ? message`a consumer` : say.counted(clients.length, 'consumer');
-  const value = intervals.length > 0 ? message` (${say.listed(intervals)})` : '';
+  const who = clients.length === 1 ? message`a consumer` : say.pluralize(clients.length, 'consumer');
+  const value = intervals.length > 0 ? message` (${say.list(intervals)})` : '';
   const often = timeouts.length > 1 ? message` ${say.times(timeouts.length)}` : '';
   const title = isCertain
     ? message`${who} of ${say.group(group)} exceeded max.poll.interval.ms${value}${often}`
@@ -119,7 +119,7 @@ export function describePollTimeouts(
       message`${say.clients(clients)} left ${say.group(group)}${often}${reason ? message` with the reason ${say.quoted(reason)}` : ', but kept running'}`,
       waitSentence(timeouts),
       intervals.length > 0
-        ? message`its max.poll.interval.ms is ${say.listed(intervals)}`
+        ? message`its max.poll.interval.ms is ${say.list(intervals)}`
         : message`the capture does not show the value of max.poll.interval.ms`,
       ...text,
     ],
@@ -144,10 +144,10 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const longest = maxOf(shown, ({ millis }) => millis);
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
   const often = shown.length < timeouts.length ? message`in ${shown.length} of these cases, ` : timeouts.length > 1 ? 'each time ' : '';
-  return message`${often}the consumer left ${time} after ${plain(waitStarts[shown[0].since])}`;
+  return message`${often}the consumer left ${time} after ${literal(waitStarts[shown[0].since])}`;
 }
 
-const failuresByGroup = derived((model) => groupBy(failuresOf(model), ({ group }) => group));
+const failuresByGroup = memoized((model) => groupBy(failuresOf(model), ({ group }) => group));
 
 /** The fields that both kinds of timeout have. `text` describes the consequences. */
 function commonFields(
@@ -172,10 +172,10 @@ function commonFields(
   const refusedCommits = refusals.filter(({ request, last }) => request.apiKey === OFFSET_COMMIT && isAfter(last, span.first));
   const commitErrors = unique(refusedCommits, ({ code }) => code).map(say.error);
   const text: Sentences = [
-    refusedCommits.length > 0 && message`${say.counted(countResponses(refusedCommits), 'commit')} failed with ${say.listed(commitErrors)}`,
+    refusedCommits.length > 0 && message`${say.pluralize(countResponses(refusedCommits), 'commit')} failed with ${say.list(commitErrors)}`,
     !hasCommits && message`the capture shows no successful commit by the group`,
     records > 0 &&
-      message`${say.counted(records, 'record')} ${records === 1 ? 'was' : 'were'} fetched again, from ${offsetsInPartitions(rereads)}`,
+      message`${say.pluralize(records, 'record')} ${records === 1 ? 'was' : 'were'} fetched again, from ${offsetsInPartitions(rereads)}`,
     hasMovedOn &&
       refusedCommits.length === 0 &&
       message`that does not prove that they were processed twice, because consumers prefetch records`,

@@ -59,7 +59,7 @@ function clientNames(clients: readonly Client[], hosts: readonly string[]): EndN
   const named = clients.filter(({ id }) => id !== null);
   if (named.length === 0) return { short, full: say.hosts(hosts) };
   const where = clients.every(({ host }) => hosts.includes(host)) ? 'on' : 'via';
-  return { short, full: message`${say.clientIds(named)} ${where} ${hosts.length === 1 ? say.listed(hosts.map(say.host)) : short}` };
+  return { short, full: message`${say.clientIds(named)} ${where} ${hosts.length === 1 ? say.list(hosts.map(say.host)) : short}` };
 }
 
 function serverNames(model: Model, servers: readonly Server[]): EndNames {
@@ -67,8 +67,8 @@ function serverNames(model: Model, servers: readonly Server[]): EndNames {
   if (others.length === 0) return { short: say.listener(model, first, 'short'), full: say.listener(model, first) };
   const { brokers } = atServers(model, servers);
   if (brokers.every(({ nodeId }) => nodeId !== null))
-    return { short: brokers.length > 2 ? say.counted(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
-  return { short: say.counted(servers.length, 'server'), full: message`servers ${say.listed(servers.map(say.server))}` };
+    return { short: brokers.length > 2 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
+  return { short: say.pluralize(servers.length, 'server'), full: message`servers ${say.list(servers.map(say.server))}` };
 }
 
 /** The sender's and the receiver's names. */
@@ -134,7 +134,7 @@ export function servedMeanwhile(model: Model, fault: PathFault, millis: number):
 
 /** `1 other client host` */
 export function otherHosts(others: readonly Path[]): Message {
-  return say.counted(unique(others, ({ host }) => host).length, 'other client host');
+  return say.pluralize(unique(others, ({ host }) => host).length, 'other client host');
 }
 
 /**
@@ -153,6 +153,6 @@ export function othersServed(model: Model, fault: PathFault): Message | null {
 export function idleBefore({ capture }: Model, stalls: readonly Stall[]): Message {
   const whole = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
   const millis = (whole.length > 0 ? whole : stalls).map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));
-  const which = stalls.length === 1 ? 'connection' : say.counted(stalls.length, 'connection');
+  const which = stalls.length === 1 ? 'connection' : say.pluralize(stalls.length, 'connection');
   return message`the ${which} had been idle for ${say.duration(millis)}${whole.length === 1 && stalls.length === 1 ? '' : ' or more'}`;
 }

@@ -53,8 +53,8 @@ export function factsOf(losses: NonEmpty<Loss>) {
     setting,
     successors,
     topics,
-    subject: topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics),
-    acknowledged: message`${say.broker(acknowledgedBy)} acknowledged ${say.counted(count, 'record')} that ${clients} wrote with ${setting}`,
+    subject: topics.length > 1 ? say.pluralize(topics.length, 'topic') : say.topics(topics),
+    acknowledged: message`${say.broker(acknowledgedBy)} acknowledged ${say.pluralize(count, 'record')} that ${clients} wrote with ${setting}`,
     continued:
       successors.length > 0
         ? message`the leader changed, and ${say.brokers(successors)} continued the log without these records`
@@ -79,7 +79,7 @@ export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding 
 export function byPartition(losses: readonly Loss[], sentence: (losses: NonEmpty<Loss>) => Message): Sentences {
   const all = [...groupBy(losses, ({ partition }) => partition).values()];
   const rest = all.length - NAMED_PARTITIONS;
-  return [...all.slice(0, NAMED_PARTITIONS).map(sentence), rest > 0 && message`the rest were in ${say.counted(rest, 'other partition')}`];
+  return [...all.slice(0, NAMED_PARTITIONS).map(sentence), rest > 0 && message`the rest were in ${say.pluralize(rest, 'other partition')}`];
 }
 
 /** `5 records at offsets 105 to 109` */
@@ -88,5 +88,5 @@ export function recordsAtOffsets(losses: NonEmpty<Loss>): Message {
   const last = maxOf(losses, ({ lastOffset }) => lastOffset);
   const count = sumOf(losses, ({ records }) => records);
   const range = count === last - first + 1 ? message`at offsets ${first} to ${last}` : message`between offsets ${first} and ${last}`;
-  return message`${say.counted(count, 'record')} ${first === last ? message`at offset ${first}` : range}`;
+  return message`${say.pluralize(count, 'record')} ${first === last ? message`at offset ${first}` : range}`;
 }

@@ -1,5 +1,5 @@
 import { maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
-import { type Message, message, plain } from '../../../../contract/message.ts';
+import { literal, type Message, message } from '../../../../contract/message.ts';
 import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
 import { configsOfError } from '../../../../protocol/schema/deciding-configs.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
@@ -106,12 +106,12 @@ export function frequencyMessage({ responses, millis }: ErrorSummary): Message {
 /** A sentence on who was affected, how, and how often. `target` names the resources, and must include its leading space. */
 export function effectSentence(summary: ErrorSummary, target: Message = []): Message {
   const { apis, codes } = summary;
-  const [clients, errors, frequency] = [say.clients(summary.clients), say.listed(codes.map(say.error)), frequencyMessage(summary)];
+  const [clients, errors, frequency] = [say.clients(summary.clients), say.list(codes.map(say.error)), frequencyMessage(summary)];
   if (codes.length === 0)
     return message`a quota throttled ${clients} for up to ${say.duration(summary.longestThrottleMillis)}, ${frequency}`;
   if (summary.isResent)
-    return message`after ${errors}, ${clients} split ${say.counted(summary.count, 'batch')}${target} and sent all the records again`;
-  const requests = apis.every((apiKey) => apiKey === SASL_AUTHENTICATE) ? plain('the login') : say.listed(apis.map(say.api));
+    return message`after ${errors}, ${clients} split ${say.pluralize(summary.count, 'batch')}${target} and sent all the records again`;
+  const requests = apis.every((apiKey) => apiKey === SASL_AUTHENTICATE) ? literal('the login') : say.list(apis.map(say.api));
   return message`${requests} from ${clients}${target} failed ${frequency} with ${errors}`;
 }
 
@@ -144,10 +144,10 @@ export function refusalFields(summary: ErrorSummary, hint: Hint | null, ...furth
  */
 export function reasonSentences({ request: { apiKey }, code, details }: Failure, hint: Hint | null = null): Sentences {
   const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
-  const fields = details.fields.map(([name, value]) => message`${plain(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
+  const fields = details.fields.map(([name, value]) => message`${literal(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
   return [
     said !== null && message`the broker said ${say.quoted(said)}`,
-    hint?.sentence ?? (said === null && plain(errorFacts(apiKey, code).meaning)),
-    fields.length > 0 && message`the request has ${say.listed(fields)}`,
+    hint?.sentence ?? (said === null && literal(errorFacts(apiKey, code).meaning)),
+    fields.length > 0 && message`the request has ${say.list(fields)}`,
   ];
 }

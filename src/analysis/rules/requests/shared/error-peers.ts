@@ -14,7 +14,7 @@ import * as say from '../../../findings/say.ts';
 import { dataPathApis } from '../../../inference/requests/triage.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 
 // Decides which successful clients (peers) can be compared with the clients that got errors:
@@ -59,8 +59,8 @@ function failedAttempt(model: Model, { request, details: { apiVersion, software,
   return { ...attempt, api: apiVersion === null ? null : { key: request.apiKey, version: apiVersion } };
 }
 
-const loginsByUser = derived(({ logins }) => groupBy(logins.all(), ({ user }) => user));
-const loginsByServer = derived(({ logins }) => groupBy(logins.all(), ({ request }) => request.server));
+const loginsByUser = memoized(({ logins }) => groupBy(logins.all(), ({ user }) => user));
+const loginsByServer = memoized(({ logins }) => groupBy(logins.all(), ({ request }) => request.server));
 
 function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Sentences {
   const { server } = failure.request;
@@ -80,7 +80,7 @@ function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Senten
 }
 
 /** The flows of records without an error, by topic. */
-const errorFreeFlows = derived((model) => {
+const errorFreeFlows = memoized((model) => {
   // With acks=0 nothing shows that the records were accepted.
   const errorFree = flowsOf(model).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
   const byTopic = (role: Flow['role']) =>

@@ -12,14 +12,14 @@ import * as say from '../../../findings/say.ts';
 import { operationFinding } from '../../../findings/wording/operations.ts';
 import { unknownTopicErrors } from '../../../inference/requests/blame.ts';
 import type { Replacement } from '../../../inference/requests/replacements.ts';
-import { derived, type Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 
 /** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;
 /** In a capture taken at a controller, these requests appear only inside Envelopes. */
 const replacingApis = apiKeysOf('DeleteTopics', 'CreateTopics', 'Envelope');
 
-const changesByTopic = derived(({ configs }) =>
+const changesByTopic = memoized(({ configs }) =>
   groupBy(
     configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none'),
     ({ resource }) => resource.name,
@@ -32,7 +32,7 @@ export function changedConfigs(model: Model, { topic, creation }: Replacement): 
   return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.sentAt, creation.request.sentAt) === 0);
 }
 
-const unknownTopicFailures = derived((model) =>
+const unknownTopicFailures = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ code }) => unknownTopicErrors.has(code)),
     ({ topic }) => topic,
@@ -67,7 +67,7 @@ export function replacementFinding(model: Model, replacement: Replacement): Find
           (change) =>
             message`in the new topic, ${say.configKey(change.key)} ${change.effect === 'changed' ? 'went' : 'was set'}${valuesMessage(change)}`,
         ),
-      undescribed.length > 0 && message`the new topic also differs in ${say.listed(undescribed)}`,
+      undescribed.length > 0 && message`the new topic also differs in ${say.list(undescribed)}`,
     ],
     about: {
       topics: [topic],
