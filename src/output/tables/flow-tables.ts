@@ -369,7 +369,7 @@ function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
       {
         heading: 'leader',
         isNumber: true,
-        ifSame: (id) => `leader ${id === '?' ? 'unknown' : id}`,
+        ifSame: (id) => (id === '?' ? "the capture doesn't show their leaders" : `leader ${id}`),
         cell: (row) => cells.muted(row.leader === -1 ? 'none' : (row.leader ?? '?')),
       },
       { heading: 'records', isNumber: true, cell: (row) => cells.count(row.recordsProduced) },

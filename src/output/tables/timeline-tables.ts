@@ -138,7 +138,7 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
     title: key,
-    note: namesOf(resources),
+    note: namesOf(resources) + (steps.every(({ inherited }) => inherited.length > 0) ? ' (inherited value)' : ''),
     columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
     prose: true,
     rows: [...before, ...rows],

@@ -33,7 +33,7 @@ test('the backlogs under one cause are one entry by service, and separate rows',
   const text = await screen([monitor, ...producers], 'summary');
   t.regex(
     text,
-    /└ {2}Producer backlogs delayed the records of 3 clients by up to 9 s\n.*\n +Records of clients cart-\* \(2 pods\) and "pricing" waited/,
+    /└ {2}Records of 3 clients waited up to 9 s in a backlog inside the producers\n.*\n +Records of clients cart-\* \(2 pods\) and "pricing" waited/,
   );
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);

@@ -19,7 +19,9 @@ export function brokerIntroduction(facts: PageFacts, broker: Broker): Message {
     ', ',
     rack !== null && message`rack ${name('text', rack)}`,
     isListed === false && message`not in the latest list of brokers (${facts.when(latest)})`,
-    own && facts.brokers.members.length > 1 && message`${isListed ? 'still listed in Metadata' : 'last listed'} at ${facts.when(own)}`,
+    own &&
+      facts.brokers.members.length > 1 &&
+      message`${isListed ? 'listed in the latest Metadata response,' : 'last listed'} at ${facts.when(own)}`,
   );
 }
 

@@ -55,9 +55,10 @@ function onlyFromPeersSentence({ model }: PageFacts, brokers: Message): Message 
 }
 
 /** Behind NAT or a proxy, clients reach a broker at another address than the advertised one. */
-function noRequestSentence(facts: PageFacts, brokers: Message): Message {
+function noRequestSentence(facts: PageFacts, brokers: Message): Message | false {
   const unidentified = [...facts.clientsByBroker.keys()].filter(({ nodeId }) => nodeId === null);
   if (unidentified.length === 0) return message`the capture has no request to ${brokers}`;
+  if (isCapturedAtClients(facts)) return false;
   const addresses = say.list(unidentified.flatMap(({ servers }) => servers.map(say.server)));
   return message`requests to ${brokers} may be missing: the capture doesn't show which broker is at ${addresses}`;
 }
@@ -128,7 +129,5 @@ export function damageCaveat(usages: PageFacts['usages']): Message | false {
 export function guessedNameCaveats(flows: readonly Flow[]): Sentences {
   return unique(flows, ({ topic }) => topic)
     .filter((topic) => topic.hasGuessedName)
-    .map(
-      (topic) => message`${say.topic(topic)} is probably ${typed('topic', topic.likely.name)}, since its reader's group uses that topic`,
-    );
+    .map((topic) => message`${say.topic(topic)} is probably ${typed('topic', topic.likely.name)} (the name is inferred)`);
 }

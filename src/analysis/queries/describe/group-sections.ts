@@ -173,8 +173,10 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
   const departure = departures(facts.model).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
   // The capture shows only when a member learned of its removal.
-  if (end && facts.hasHappened(end.request.sentAt))
-    return message`${end.how === 'left' ? 'left at' : 'already removed at'} ${facts.when(end.request.sentAt)}`;
+  if (end && facts.hasHappened(end.request.sentAt)) {
+    const time = facts.when(end.request.sentAt);
+    return end.how === 'left' ? message`left at ${time}` : message`removed by ${time} at the latest`;
+  }
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
   return isOutOfSight(facts, member) || elapsed(lastRequest.answeredAt, facts.end) > sessionTimeoutMillis
     ? message`last seen at ${facts.when(lastRequest.answeredAt)}`

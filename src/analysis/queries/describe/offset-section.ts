@@ -13,7 +13,7 @@ import { absenceOf, describedMembersOf } from './group-sections.ts';
 import { offsetsAbout } from './lookups.ts';
 import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
 import type { PageFacts } from './page-facts.ts';
-import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
+import { firstValueOf, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
 import { quantityText } from './quantity.ts';
 import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } from './readings.ts';
 import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from './table.ts';
@@ -105,7 +105,6 @@ export function offsetSection(
           all.flatMap(({ readings }) => readings),
           clients === null ? 'group' : 'client',
         ),
-        rows.some(isWaitOpen) && literal('a lag in time with "≥" counts only the time for which the capture watched the record wait'),
         markers > 0 &&
           message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes at least'} ${say.pluralize(markers, 'transaction marker')}, which no application receives`,
         !isShared &&

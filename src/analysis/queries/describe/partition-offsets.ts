@@ -71,7 +71,7 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
 }
 
 /** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
-export function isWaitOpen({ lag, seconds }: Lag): boolean {
+function isWaitOpen({ lag, seconds }: Lag): boolean {
   return seconds?.bound !== undefined && !lag?.asOf;
 }
 

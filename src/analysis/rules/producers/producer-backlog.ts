@@ -69,7 +69,7 @@ export const producerBacklog: Rule = {
     const who = first && others.length === 0 ? first.id : say.pluralize(new Set(clients).size, 'client');
     const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
     return {
-      title: message`producer backlogs delayed the records of ${who} by up to ${growth}`,
+      title: message`records of ${who} waited up to ${growth} in a backlog inside the producers`,
       text: [message`records of ${say.clients(clients, MAX_NAMED_SERVICES)} waited longer and longer for their acknowledgment`],
     };
   },

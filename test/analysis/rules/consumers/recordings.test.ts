@@ -119,7 +119,7 @@ test('a single poll timeout is reported, although the log end offset was out of 
 
 test('the page of a group counts a last heartbeat without a member id, and gives only a bound for the time of the removal', async (t) => {
   const page = await pageOf(['--group', 'invoicing'], pathOf('session-librdkafka.coordinator'), 200);
-  t.regex(page, /already removed at 14:29:34/);
+  t.regex(page, /removed by 14:29:34 at the latest/);
   const silences = tableOf(page, 'Last requests of the members').map((row) => row['longest heartbeat gap']);
   t.true(silences.includes('12.5 s (14:29:21 to 14:29:34)'), silences.join());
 });
