@@ -45,14 +45,33 @@ function asOwnPart(episode: Failure): FailurePart {
   return Object.assign(episode, { episode });
 }
 
+/** Lists each member: with a spread of this many, V8 stores the object as a dictionary of 1.6 kB once {@link asOwnPart} adds another. */
 export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
-  const { request, resource, details, first, last } = failure;
+  const { request, resource, details } = failure;
   const topic = resource?.typeName === 'TOPIC' ? topicAt(model, resource.name, request.server) : null;
   const groupId = resource?.typeName === 'GROUP' ? resource.name : details.group;
   return {
-    ...failure,
-    first,
-    last,
+    request,
+    resource,
+    details,
+    code: failure.code,
+    count: failure.count,
+    firstInResponses: failure.firstInResponses,
+    records: failure.records,
+    isResent: failure.isResent,
+    smallestBatchBytes: failure.smallestBatchBytes,
+    longestThrottleMillis: failure.longestThrottleMillis,
+    longestMillis: failure.longestMillis,
+    longestCount: failure.longestCount,
+    longestSince: failure.longestSince,
+    recovered: failure.recovered,
+    comparableSuccess: failure.comparableSuccess,
+    longestRelapseMillis: failure.longestRelapseMillis,
+    runCount: failure.runCount,
+    lastRequest: failure.lastRequest,
+    otherServers: failure.otherServers,
+    first: failure.first,
+    last: failure.last,
     broker: brokerAt(model, request.server),
     topic,
     group: groupId === null ? null : groupAt(model, groupId, request.server),

@@ -9,5 +9,6 @@ export function bytesOverTime(counters: readonly Counter[], span: Scope['span'])
   if (start === end) return null;
   const parts = new Float64Array(TIME_PARTS);
   for (const counter of counters) counter.addBytesTo(parts, start, end);
-  return Array.from(parts, Math.round);
+  // Unlike `Array.from`, `map` allocates no spare capacity.
+  return [...parts].map(Math.round);
 }

@@ -134,16 +134,17 @@ function addRow(lines: string[], row: readonly Cell[], layout: Layout): void {
   const wrapped = row.map((cell, index) => linesOf(cell, widths[index] ?? 0));
   const height = wrapped.reduce((most, { length }) => Math.max(most, length), 0);
   for (let at = 0; at < height; at++) {
-    let line = '';
+    // V8 would keep all the pieces of a line that was built with `+=`.
+    const pieces: string[] = [];
     let blanks = INDENT;
     row.forEach(({ style }, index) => {
       const text = wrapped[index]?.[at] ?? '';
       const room = (widths[index] ?? 0) - columnsOf(text);
       const before = columns[index]?.isNumber ? room : 0;
       // Padding is written only when text follows it, so that no line has trailing spaces.
-      if (text !== '') line += ' '.repeat(blanks + before) + paint(style, text);
+      if (text !== '') pieces.push(' '.repeat(blanks + before), paint(style, text));
       blanks = text === '' ? blanks + room + GAP : room - before + GAP;
     });
-    lines.push(line);
+    lines.push(pieces.join(''));
   }
 }

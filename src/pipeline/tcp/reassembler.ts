@@ -120,6 +120,8 @@ export class Reassembler implements SegmentSink {
     const open = this.#openEntries();
     open.sort((a, b) => a.stream - b.stream || a.lastUsed - b.lastUsed);
     for (const entry of open) this.#retire(entry);
+    // Ended connections were kept for their late segments. The analysis that follows needs their memory.
+    while (this.#ended.oldest !== null) this.#forget(this.#ended.oldest);
   }
 
   /** The entry for a segment with the endpoints of `found`, usually `found` itself. Null if a SYN follows a connection that has ended. */
