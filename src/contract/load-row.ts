@@ -39,7 +39,7 @@ export interface LoadRow {
   readonly totalClients: Count;
 }
 
-export const LOAD_TITLE = 'Largest shares of the load';
+export const LOAD_TITLE = 'Busiest clients';
 
 export const measureNames: Record<LoadMeasure, string> = {
   requests: 'requests',

@@ -147,7 +147,7 @@ function firstAndOthers(first: Linked, others: readonly Finding[]): OwnFields {
   const [subjects, restSubjects] = [newSubjects(about, others), newSubjects(about, rest, MAX_NAMED)];
   const more = (findings: readonly Finding[]) => say.pluralize(findings.length, 'more similar finding');
   return {
-    title: message`${title} (${subjects ? message`also ${subjects}` : message`and ${more(others)}`})`,
+    title: message`${title} (${subjects ? message`similar findings for ${subjects}` : message`and ${more(others)}`})`,
     text: [
       ...sentencesOf(first),
       ...others.slice(0, others.length - rest.length).map((each, at) => (at === 0 ? message`similarly, ${each.title}` : each.title)),

@@ -7,7 +7,7 @@ import { Shares } from './shares.ts';
 import { Traffic } from './traffic.ts';
 
 /**
- * The stores that hold sums or latest values, from which no exchange can be taken out afterwards. The model has them for all exchanges. A
+ * The stores that hold sums or latest values, which can't be filtered afterwards. The model has them for all exchanges. A
  * filter needs its own, in which the matching exchanges are counted a second time.
  */
 export type CountingStores = Pick<Model, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;

@@ -19,7 +19,7 @@ import type { FetchedPartition, ProducedPartition, RequestedPartition } from './
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
-/** An exchange as a handler gets it. It is valid only during the call; only `request` may be kept. */
+/** An exchange as a handler gets it. It is valid only until the hook returns; only `request` may be kept. */
 export class ReadExchange<Name extends Api = Api> {
   // Only declared: field initializers would cost a call for each exchange.
   declare readonly request: RequestInfo;

@@ -381,7 +381,11 @@ function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
         cell: (row) => (row.recordsUnconfirmed ? cells.notable(countText(row.recordsUnconfirmed)) : null),
       },
       { heading: 'aborted', isNumber: true, cell: (row) => aborted(row, cells) },
-      { heading: 'of topic', isNumber: true, cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)) },
+      {
+        heading: 'share of topic',
+        isNumber: true,
+        cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)),
+      },
       { heading: '', isExtra: true, cell: ({ share }) => (share === null ? null : cells.good(bar(share))) },
       // Only acknowledged bytes are counted, so with acks=0 they are unknown.
       {

@@ -14,7 +14,7 @@ export interface Sender {
 export function senderText({ principal, clientId, client }: Sender): string {
   const id = clientId || client;
   // Between brokers and controllers, the client id is the node id.
-  if (/^\d+$/.test(id)) return `"${id}" (probably broker ${id}${principal === null || principal === ANONYMOUS ? '' : `, ${principal}`})`;
+  if (/^\d+$/.test(id)) return `id "${id}" (probably broker ${id}${principal === null || principal === ANONYMOUS ? '' : `, ${principal}`})`;
   return principal === ANONYMOUS ? id : `${id} (${principal ?? 'user unknown'})`;
 }
 

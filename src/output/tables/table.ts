@@ -13,7 +13,7 @@ export type { Cell, Column, Table } from './layout.ts';
 /** What becomes of the extra columns of a table that is too wide. `named`: they are omitted, and a line says that `--full` has them. */
 export type Extras = 'omitted' | 'named' | 'kept';
 
-/** Prints tables: everything is measured and wrapped as plain text, and coloured last. Nothing is cut. */
+/** Prints tables: everything is measured and wrapped as plain text, and coloured last. No cell is truncated. */
 export class TablePrinter {
   /** The terminal's width in columns. Null without a terminal; each row is then one line. */
   readonly width: number | null;

@@ -59,13 +59,13 @@ const cellCases: CellCase[] = [
     'a lag that is known for some partitions says for how many',
     ORDERS,
     [consumerConnection(leaders(0, 1, 1), member, reads(1, 0, 5, 5), commits(2, 5))],
-    { Groups: [{ group: 'billing', lag: '0 (1 of 2 partitions seen)' }] },
+    { Groups: [{ group: 'billing', lag: '0 (known for 1 of 2 partitions)' }] },
   ],
   [
     'a lag without the number of partitions says how many it has',
     [],
     [consumerConnection(member, reads(1, 0, 5, 9), commits(2, 5))],
-    { Groups: [{ lag: '4 (1 partition seen)' }] },
+    { Groups: [{ lag: '4 (known for 1 partition)' }] },
   ],
   [
     'an old log end has its time, and makes the lag a lower bound',

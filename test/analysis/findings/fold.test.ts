@@ -21,7 +21,7 @@ const refused = (nodeId: number, at: number, more = {}) =>
 
 test('equal findings about three brokers are one problem that keeps the count of each', async (t) => {
   const [first, ...others] = await folded(PLAIN_CLIENT);
-  t.is(first?.title, 'Broker 3 closed 10 connections that had not authenticated with SASL (also brokers 1 and 2)');
+  t.is(first?.title, 'Broker 3 closed 10 connections that had not authenticated with SASL (similar findings for brokers 1 and 2)');
   t.regex(first?.text ?? '', /Similarly, broker 1 closed 9 connections .* Broker 2 closed 9 connections/);
   t.regex(first?.text ?? '', /while client "meter-gateway" used no login\./);
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
@@ -45,13 +45,13 @@ test('the table of summary has one problem, and plaintext passwords under their 
 
 test('a folded finding is redacted', async (t) => {
   const table = String((await runCli(['summary', '-q', '-f', 'table', '--redact', PLAIN_CLIENT])).stdout);
-  t.regex(table, /\(also brokers 1 and 2\)/);
+  t.regex(table, /\(similar findings for brokers 1 and 2\)/);
   t.notRegex(table, /meter-gateway|10\.79\./);
 });
 
 test("a client's page folds its findings, and a broker's page has only its own", async (t) => {
   const findingsOn = async (...words: string[]) => textOf(await pageOf(words, PLAIN_CLIENT), 'Findings');
-  t.regex(await findingsOn('--client-id', 'meter-gateway'), /^[^✖]*✖[^✖]* with SASL \(also brokers 1 and 2\)[^✖]*$/);
+  t.regex(await findingsOn('--client-id', 'meter-gateway'), /^[^✖]*✖[^✖]* with SASL \(similar findings for brokers 1 and 2\)[^✖]*$/);
   t.regex(await findingsOn('--resource', 'broker:1'), /^[^✖]*✖ +Broker 1 closed 9 connections [^✖;]*$/);
 });
 
@@ -59,13 +59,13 @@ test('of many findings, two are quoted and the others are named', async (t) => {
   const more = [1.9, 1.95].map((at) => refused(1, at));
   const [row, ...others] = await folded([listing, ...more, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
   t.deepEqual(others, []);
-  t.regex(row?.title ?? '', /broker 1 .* \(also brokers 2, 3, 4 and 4 more\)$/);
+  t.regex(row?.title ?? '', /broker 1 .* \(similar findings for brokers 2, 3, 4 and 4 more\)$/);
   t.regex(row?.text ?? '', /broker 2 .*broker 3 .* lists 5 more similar findings, about .*brokers 4, 5, 6, 7 and 8\.$/);
 });
 
 test('findings whose quantities differ in number and grammar are folded', async (t) => {
   const rows = await folded([listing, refused(1, 1), refused(1, 3), refused(2, 2)]);
-  t.regex(rows.map(({ title }) => title).join('\n'), /^2 connections .* broker 1 .* were refused \(also broker 2\)$/);
+  t.regex(rows.map(({ title }) => title).join('\n'), /^2 connections .* broker 1 .* were refused \(similar findings for broker 2\)$/);
 });
 
 test('equal findings of different times are not folded', async (t) => {

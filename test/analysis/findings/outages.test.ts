@@ -239,7 +239,7 @@ const slowWrites = (from: number) =>
 
 // biome-ignore format: a table
 const isrExits: readonly (readonly [about: string, connections: readonly ScriptedConnection[], expected: readonly string[]])[] = [
-  ['before it stopped fetching delays no write', [leftIsr(3), slowWrites(5)], ['problem 5 responses from broker 1 were delayed by up to 5.5 s', 'notice Broker 3 left the ISR and stopped replicating']],
+  ['before it stopped fetching delays no write', [leftIsr(3), slowWrites(5)], ['problem 5 responses from broker 1 were delayed by up to 5.5 s', 'notice Broker 3 left the ISR and appears to have stopped']],
   ['after it stopped fetching delays only the writes until then', [leftIsr(10), slowWrites(5)], ['problem Broker 3 stopped replicating from its leader', 'notice 1 response was delayed by 5.5 s while broker 3 did not replicate', 'notice 4 responses from broker 1 were delayed by up to 5.5 s']],
   ['while nobody wrote is a notice', [leftIsr(10)], ['notice Broker 3 stopped replicating from its leader']],
 ];

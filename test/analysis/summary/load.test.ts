@@ -79,10 +79,10 @@ test('summary shows the shares of the load only for many clients', async (t) => 
       (await runInProcess(['summary', '--no-color', scratchFile(t, name, captureOf(...connections))], { columns: 100, rows: 50 })).stdout,
     );
   const screen = await screenOf('many.pcap', busy);
-  t.regex(screen, /Largest shares of the load {2}33 clients seen; replication \([\d.]+ kB\) is not counted\n/);
+  t.regex(screen, /Busiest clients {2}33 clients seen; replication \([\d.]+ kB\) is not counted\n/);
   t.regex(screen, /response bytes +\d+ % {2}Metadata +"producer-1" .* mostly\s+10\.0\.1\.100\n/);
   t.notRegex(screen, /unusual ones first/);
-  t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Largest shares/);
+  t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Busiest clients/);
 });
 
 test('the index, the page of a client and the report show a flood of Metadata requests', async (t) => {
@@ -93,7 +93,7 @@ test('the index, the page of a client and the report show a flood of Metadata re
   t.regex(index, /producer-1 +10\.0\.1\.100 .* Metadata\n/);
   t.regex(index, /producer-1 +10\.0\.1\.101 .* wrote stock\n/);
   t.regex((await runCli(['describe', '-f', 'table', '--client', '10.0.1.100', path])).stdout, /Mainly sent 40 Metadata requests/);
-  t.regex(unpackPage((await runCli(['report', '-o', '-', path])).stdout).everything, /Largest shares of the load/);
+  t.regex(unpackPage((await runCli(['report', '-o', '-', path])).stdout).everything, /Busiest clients/);
 });
 
 test('--redact hides the names in the shares of the load', async (t) => {

@@ -499,7 +499,7 @@ test('without a problem, summary names the one client of 5,000 that is unlike th
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nLargest topics/);
-  t.regex(screen, /No fault check matched .*\n\nLargest shares of the load {2}5,000 clients seen/s);
+  t.regex(screen, /No fault check matched .*\n\nBusiest clients {2}5,000 clients seen/s);
   t.regex(screen, /\n\nClients unlike the others\n {2}• {2}app on 10.0.0.9: did not commit$/);
 });
 

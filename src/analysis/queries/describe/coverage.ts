@@ -63,7 +63,7 @@ function noRequestSentence(facts: PageFacts, brokers: Message): Message | false 
   return message`requests to ${brokers} may be missing: the capture doesn't show which broker is at ${addresses}`;
 }
 
-/** Names those of the brokers whose clients' requests are not in the capture. `nameOf` words some of them. */
+/** Names those of the brokers whose clients' requests are not in the capture. `nameOf` formats a list of brokers. */
 function uncapturedBrokersCaveats(facts: PageFacts, brokers: readonly Broker[], nameOf: (some: readonly Broker[]) => Message): Sentences {
   const all = [...new Set(brokers)];
   const seenFromPeers = all.filter((broker) => isSeenOnlyFromPeers(facts, broker));
@@ -90,7 +90,8 @@ export function leaderCaveats(facts: PageFacts, topics: readonly Topic[]): Sente
   const leaders = new Set(partitions.flatMap((partition) => facts.leaders.leadingBroker(partition) ?? []));
   const formerLeaders = leaderMovesOfTopics(facts, topics).flatMap(({ oldLeader }) => (leaders.has(oldLeader) ? [] : oldLeader));
   if (leaders.size + formerLeaders.length === 0) return unknownBrokersCaveats(facts, literal('the partition leaders'));
-  const mayHaveMorePartitions = (topic: Topic) => (facts.partitionCountOf(topic)?.value ?? Number.POSITIVE_INFINITY) > partitions.length;
+  const mayHaveMorePartitions = (topic: Topic) =>
+    (facts.partitionCountOf(topic)?.value ?? Number.POSITIVE_INFINITY) > knownPartitionsOfTopics(facts, [topic]).length;
   if (leaders.size > 0 && topics.some(mayHaveMorePartitions)) return [literal('the capture may not show all partitions and their leaders')];
   return [
     ...uncapturedBrokersCaveats(facts, [...leaders], withRole('partition leader')),

@@ -60,6 +60,12 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
             message`the heartbeats of ${say.client(member.lastRequest.client)} went on for ${say.duration(millis)} after its last Fetch in the capture`
           );
         }),
+        ...rows.map(
+          ({ member, silence }) =>
+            silence &&
+            wasRemovedBeforeGap(facts, member) &&
+            message`${say.client(member.lastRequest.client)} had already been removed from the group when this gap began`,
+        ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),
       ],
@@ -94,4 +100,9 @@ function silenceText(facts: PageFacts, member: Member): Message | null {
   if (value < NOTABLE_SHARE_OF_SESSION * member.sessionTimeoutMillis && member.end?.how !== 'removed') return null;
   const bound = wouldShow(facts.model, heartbeat, first, last) ? undefined : 'upper';
   return say.joined(' ', quantityText(facts, { value, bound }, say.duration), message`(${facts.when(first, last)})`);
+}
+
+function wasRemovedBeforeGap({ details }: PageFacts, member: Member): boolean {
+  const silence = details.activities.get(member)?.silence;
+  return !!silence && member.end?.how === 'removed' && !isAfter(member.end.request.sentAt, silence.first);
 }

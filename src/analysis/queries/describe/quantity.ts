@@ -23,7 +23,7 @@ export function count(value: number | null, isIncomplete: boolean): Quantity | n
   return { value, bound: isIncomplete ? 'lower' : undefined };
 }
 
-/** `15`, `≥ 15`, `0 (1 of 2 partitions seen)`, `100 at 12:03:10` */
+/** `15`, `≥ 15`, `0 (known for 1 of 2 partitions)`, `100 at 12:03:10` */
 export function quantityText(
   { style }: Clock,
   quantity: Quantity | null,
@@ -37,10 +37,10 @@ export function quantityText(
     bound && literal(bound === 'lower' ? '≥' : '≤'),
     text,
     !!asOf && literal(`at ${style.clock(asOf)}`),
-    partitions?.all === null && message`(${say.pluralize(partitions.known, 'partition')} seen)`,
+    partitions?.all === null && message`(known for ${say.pluralize(partitions.known, 'partition')})`,
     !!partitions?.all &&
       partitions.known < partitions.all &&
-      message`(${say.number(partitions.known)} of ${say.pluralize(partitions.all, 'partition')} seen)`,
+      message`(known for ${say.number(partitions.known)} of ${say.pluralize(partitions.all, 'partition')})`,
   );
 }
 

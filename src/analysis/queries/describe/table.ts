@@ -27,7 +27,7 @@ export interface Column<Item> {
   readonly isName?: true;
   /** It counts something rare, and is left out if every count is 0. */
   readonly isRare?: true;
-  /** What the section says that the capture doesn't show, if the column has no value. */
+  /** Completes "the capture doesn't show …", which the section says if the column has no value. */
   readonly ifUnseen?: string;
   /** If several rows all have the same cell, these words stand beside the title instead of the column. With null, the column stays. */
   ifSame?(cell: Message, item: Item): Message | null;
@@ -73,6 +73,7 @@ export function table<Item>(
   const filled = all.filter(({ cells, isRare }) => cells.some((cell) => cell !== null && !(isRare && cell === 0)));
   const room = Number.isFinite(maxRows) ? (width ?? PIPE_WIDTH) : Number.POSITIVE_INFINITY;
   const common = filled.map((column) => (rows.length > 1 && width !== null ? commonWords(column, items, room) : null));
+  // The columns stay if all of them would move to the title.
   const inTitle = common.includes(null) ? common : [];
   const columns = filled.filter((_, at) => !inTitle[at]);
   const [first] = columns;
@@ -89,10 +90,10 @@ export function table<Item>(
       isNumber: isNumber ?? cells.some((cell) => typeof cell === 'number'),
       isExtra,
     })),
-    rows: shown.map(([item], index) => ({
+    rows: shown.map((equal, index) => ({
       cells: texts.map((cells) => cells[index] ?? []),
-      tone: toneOf?.(item),
-      isAbnormal: weightOf(item) >= ABNORMAL || toneOf?.(item) === 'bad',
+      tone: toneOf?.(equal[0]),
+      isAbnormal: equal.some((item) => weightOf(item) >= ABNORMAL || toneOf?.(item) === 'bad'),
     })),
     omittedLines: rows.length - shown.length + Math.max(0, stated.length - maxRows),
     facts: stated.slice(0, maxRows),

@@ -77,7 +77,7 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   if (kind === 'shutdown') {
     const isFollower = stops.length === 0;
     return {
-      title: message`${broker} ${isFollower ? 'left the ISR and stopped replicating' : 'handed over leaderships and stopped'}`,
+      title: message`${broker} ${isFollower ? 'left the ISR and appears to have stopped' : 'handed over leaderships and stopped'}`,
       text: [
         isFollower
           ? message`${listener} first left the ISR, and then stopped fetching from the leader and closed its connection`
