@@ -79,7 +79,7 @@ function electionCaveat(otherEntry: OtherEntry): string | null {
 }
 
 const CONTROLLER_DECIDES = 'has no effect on this broker: the controller uses its own value';
-const ONLY_AUTOMATIC = 'applies only to auto-created topics; other new topics use the same setting of the controller';
+const ONLY_AUTOMATIC = 'applies only to auto-created topics; other new topics use the value configured on the controller';
 
 /** Keys that a KRaft controller reads from its own configuration (`ControllerServer`, `ControllerApis`, `ConfigurationControlManager`). */
 const CONTROLLER_KEYS: ReadonlyMap<string, string> = new Map([

@@ -143,7 +143,7 @@ function queuedSentence(group: NonEmpty<Wait>): Message | null {
   // The latency of a Fetch also has the wait that it allowed.
   const latency = maxOf(group, ({ request, until }) => (request.apiKey === FETCH ? 0 : elapsed(request.sentAt, until)));
   if (latency < maxOf(group, ({ millis }) => millis) + MIN_QUEUED_MILLIS) return null;
-  return message`requests also queued behind earlier ones, so clients waited up to ${say.duration(latency)} in total`;
+  return message`including the time in the queue behind earlier requests, the slowest request took ${say.duration(latency)}`;
 }
 
 /**
