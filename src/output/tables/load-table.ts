@@ -7,10 +7,10 @@ import { type ColumnOf, tableOf } from './table-of.ts';
 export function loadTable(rows: readonly LoadRow[], cells: Cells): Table {
   const columns: ColumnOf<LoadRow>[] = [
     { heading: 'ranked by', cell: (row) => cells.plain(measureNames[row.measure]) },
-    { heading: 'client', cell: (row) => cells.subject(row.service) },
-    { heading: 'share of total', isNumber: true, cell: (row) => cells.plain(shareText(row)) },
+    { heading: "client's share", isNumber: true, cell: (row) => cells.plain(shareText(row)) },
     { heading: 'amount', isNumber: true, isExtra: true, cell: (row) => cells.plain(amountText(row.measure, row.amount)) },
     { heading: 'API', cell: ({ apiName }) => (apiName === null ? null : cells.plain(apiName)) },
+    { heading: 'client', cell: (row) => cells.subject(row.service) },
   ];
   return { ...tableOf(LOAD_TITLE, rows, columns, cells), note: loadNote(rows) };
 }

@@ -88,7 +88,7 @@ const screens: readonly (readonly [about: string, command: string[], connections
     /group billing .* client tool set group.consumer.assignment.interval.ms on all brokers/,
     /nobody/,
   ],
-  ['unclean elections on a node that is only a broker', PAGE, [broker(1, ...roles('broker'))], /not this broker's/],
+  ['unclean elections on a node that is only a broker', PAGE, [broker(1, ...roles('broker'))], /the controller uses its own value/],
   ['unclean elections on a controller', PAGE, [broker(1, ...roles('broker,controller'))], /unclean.leader.election.enable true/, /counts/],
   [
     "a new static value is of one broker, if another topic shows the other broker's",

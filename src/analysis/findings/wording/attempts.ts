@@ -20,7 +20,7 @@ export function brokerHostSentence(model: Model, alike: NonEmpty<Connection>): M
   return say.joined(
     ', and ',
     message`the connections came from the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
-    mayBeController && literal('the destination is not a known broker, so it may be a controller'),
+    mayBeController && message`${say.server(server)} may be a controller`,
   );
 }
 

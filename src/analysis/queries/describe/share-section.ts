@@ -15,10 +15,10 @@ export function shareSection(scope: Scope): Section {
     rows,
     [
       { heading: 'ranked by', of: ({ measure }) => literal(measureNames[measure]) },
-      { heading: 'client', of: (row) => messageOf(row, 'service') },
-      { heading: 'share of total', of: (row) => literal(shareText(row)), isNumber: true },
+      { heading: "client's share", of: (row) => literal(shareText(row)), isNumber: true },
       { heading: 'amount', of: ({ measure, amount }) => literal(amountText(measure, amount)), isNumber: true },
       { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },
+      { heading: 'client', of: (row) => messageOf(row, 'service') },
     ],
     { note: rows.length > 0 ? literal(loadNote(rows)) : undefined },
   );

@@ -27,7 +27,7 @@ export const answerOverdue: Rule = {
       const isNetwork = 'paths' in cause;
       yield {
         ...fields,
-        title: message`${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} ${fields.count === 1 ? 'was' : 'were'} still unanswered after ${words.duration}`,
+        title: message`${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} ${fields.count === 1 ? 'was' : 'were'} still unanswered when the capture ended`,
         text: [
           message`${words.requests} had no response by the end of the capture`,
           isNetwork

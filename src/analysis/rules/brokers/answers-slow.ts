@@ -143,7 +143,7 @@ function queuedSentence(group: NonEmpty<Wait>): Message | null {
   // The latency of a Fetch also has the wait that it allowed.
   const latency = maxOf(group, ({ request, until }) => (request.apiKey === FETCH ? 0 : elapsed(request.sentAt, until)));
   if (latency < maxOf(group, ({ millis }) => millis) + MIN_QUEUED_MILLIS) return null;
-  return message`including the time in the queue behind earlier requests, the slowest request took ${say.duration(latency)}`;
+  return message`some also waited behind earlier requests on their connection, which made the highest latency ${say.duration(latency)}`;
 }
 
 /**

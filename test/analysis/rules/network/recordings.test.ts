@@ -67,7 +67,7 @@ test("with both ends 80 ms apart, the broker's time is that of its own capture",
 test('a sound network is one line, a faulty one a table with the worst path first', async (t) => {
   const table = async (name: string) => (await runCli(['summary', '-f', 'table', recording(name)])).stdout;
   t.regex(await table('far-at-broker'), /^Network: 2 paths, round trip 0.02 ms to 80 ms, no packet loss seen$/m);
-  t.regex(await table('mtu-produce-at-broker'), /Network paths\n.*\n +10.40.13.21 .* MTU .*\n +10.40.63.34 /);
+  t.regex(await table('mtu-produce-at-broker'), /Network paths.*\n.*\n +10.40.13.21 .* MTU .*\n +10.40.63.34 /);
 });
 
 test('filters choose path rows, and --redact hides their names', async (t) => {
