@@ -298,7 +298,7 @@ inBrowser(`the id of an exchange in the URL, or a search, leads to it${why}`, as
   const [, , third] = (await rowsOf([INCIDENT])) as { id: string }[];
   const { page } = await opened(`${incidentPath}#${third?.id}`);
   t.regex(await textOf(page.locator('#exchange dl')), new RegExp(`show ${third?.id}`));
-  await page.locator('#exchanges [type=search]').fill('terraform-provider describeconfigs orders');
+  await page.getByRole('searchbox', { name: 'Search API' }).fill('terraform-provider describeconfigs orders');
   await page.locator('#list .row').first().click();
   t.regex(await textOf(page.locator('#exchange')), /DescribeConfigs v\d from terraform-provider.*topic orders/);
 });
@@ -424,6 +424,8 @@ inBrowser(`clicks lead from a finding to a group, a topic and a broker, and the 
     .first()
     .click();
   await awaitTitle(page, /^Broker \d/);
+  // The tab's title changes after the page's.
+  await page.waitForFunction('document.title.startsWith("broker")');
   t.regex(await page.title(), /^broker \d – poison-record/);
 
   const pasted = await opened(page.url().slice('file://'.length));
