@@ -67,6 +67,6 @@ test('the descriptions of keys are bundled into a file that only explain and des
   const scripts = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => /\.c?js$/.test(file));
   const containing = (text: string) =>
     scripts.filter((file) => readFileSync(join(folder, file), 'utf8').includes(text)).map((file) => basename(file));
-  t.deepEqual(containing('only whole segments are deleted, so older'), ['key-docs.cjs']);
+  t.deepEqual(containing('How long records are kept'), ['key-docs.cjs']);
   t.deepEqual(containing('key-docs.cjs').sort(), ['describe.cjs', 'explain-code.cjs', 'key-docs.cjs']);
 });

@@ -64,7 +64,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           ({ member, silence }) =>
             silence &&
             wasRemovedBeforeGap(facts, member) &&
-            message`${say.client(member.lastRequest.client)} had also been removed from the group before this gap, possibly after a similar gap`,
+            message`${say.client(member.lastRequest.client)} had already been removed once before this gap, and had not yet joined again`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),

@@ -29,7 +29,7 @@ function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) 
     return fetch && paths(facts.model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
   };
   return [
-    quantityColumn(facts, 'lag in records', lagOf),
+    quantityColumn(facts, 'total lag in records', lagOf),
     { heading: 'delay', of: (replicas) => millis(delay(replicas)?.p50), isNumber: true },
     { heading: 'slowest', of: (replicas) => millis(delay(replicas)?.max), isNumber: true },
     {

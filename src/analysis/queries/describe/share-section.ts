@@ -14,7 +14,7 @@ export function shareSection(scope: Scope): Section {
     LOAD_TITLE,
     rows,
     [
-      { heading: 'ranked by', of: ({ measure }) => literal(measureNames[measure]) },
+      { heading: 'most', of: ({ measure }) => literal(measureNames[measure]) },
       { heading: "client's share", of: (row) => literal(shareText(row)), isNumber: true },
       { heading: 'amount', of: ({ measure, amount }) => literal(amountText(measure, amount)), isNumber: true },
       { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },

@@ -11,7 +11,7 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'retention.ms': {
     text:
-      'A segment is deleted once its newest record is this old; only whole segments are deleted, so older records can ' +
+      'How long records are kept; only whole segments are deleted, once their newest record is this old, so older records can ' +
       'remain. It applies if cleanup.policy includes "delete"; -1 is no time limit, but retention.bytes still applies.',
     dependsOn: ['cleanup.policy', 'segment.ms', 'segment.bytes', 'message.timestamp.type', 'broker:log.retention.check.interval.ms'],
   },

@@ -143,7 +143,12 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const shortest = shown.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
   const longest = maxOf(shown, ({ millis }) => millis);
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
-  const often = shown.length < timeouts.length ? message`at least ${say.times(shown.length)}, ` : timeouts.length > 1 ? 'each time ' : '';
+  const often =
+    shown.length < timeouts.length
+      ? message`in ${shown.length} of the ${timeouts.length} cases, `
+      : timeouts.length > 1
+        ? 'each time '
+        : '';
   return message`${often}the consumer left ${time} after ${literal(waitStarts[shown[0].since])}`;
 }
 
