@@ -21,8 +21,8 @@ function restartsInSteps(steps: readonly StepRow[]): number {
 }
 
 function restartsInProfile({ text }: ProfileRow): number {
-  const [, again, times] = /Started (again )?(once|twice|[\d,]+)/.exec(text) ?? [];
-  return times === undefined ? 0 : numberIn(times) - (again ? 0 : 1);
+  const [, times] = /Restarted (once|twice|[\d,]+)/.exec(text) ?? [];
+  return times === undefined ? 0 : numberIn(times);
 }
 
 /** The records in the steps of some APIs; null if a step doesn't list all of them. `side` 0 is the request, and 1 the response. */
