@@ -14,8 +14,8 @@ export function shareSection(scope: Scope): Section {
     LOAD_TITLE,
     rows,
     [
-      { heading: 'most', of: ({ measure }) => literal(measureNames[measure]) },
-      { heading: "client's share", of: (row) => literal(shareText(row)), isNumber: true },
+      { heading: 'top client by', of: ({ measure }) => literal(measureNames[measure]) },
+      { heading: 'share', of: (row) => literal(shareText(row)), isNumber: true },
       { heading: 'amount', of: ({ measure, amount }) => literal(amountText(measure, amount)), isNumber: true },
       { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },
       { heading: 'client', of: (row) => messageOf(row, 'service') },
