@@ -55,7 +55,7 @@ async function checkTopic(t: ExecutionContext, file: string, topic: string, traf
     const cell = tableOf(page, 'Groups').find((row) => row['group'] === group.group)?.['lag'] ?? '';
     t.is(numberIn(cell), knownLag(group));
     if (group.partitionsKnown < group.partitions)
-      t.regex(cell, new RegExp(` \\(${group.partitionsKnown} (of ${group.partitions} )?partition`));
+      t.regex(cell, new RegExp(` \\(known for ${group.partitionsKnown} (of ${group.partitions} )?partition`));
   }
   const reads = traffic('flow').filter((row) => isOwn(row) && row.role === 'consumer');
   const [consumers, fetched] = [tableOf(page, 'Readers'), sumOf(reads, ({ records }) => records ?? 0)];
