@@ -42,8 +42,7 @@ async function java(program: string, broker: Broker, ...words: readonly string[]
   return client.words;
 }
 
-const lagsIn = (text: string) =>
-  Array.from(text.matchAll(/billing +(invoices-\d) +(\d+)/g), ([, partition, lag]) => `${partition} ${lag}`).sort();
+const lagsIn = (text: string) => Array.from(text.matchAll(/(invoices-\d) +(\d+)/g), ([, partition, lag]) => `${partition} ${lag}`).sort();
 
 test.after.always(stopAll);
 
@@ -72,7 +71,8 @@ liveTest(`traffic -i redraws a terminal, and after Ctrl-C has the broker's own l
   // The broker is asked for the lag only after the capture has ended, so kafka-dissect cannot have taken it from that response.
   const expected = lagsIn(await java('LagWithJava.java', broker, 'ask'));
   t.is(expected.length, 3);
-  t.deepEqual(lagsIn(totals), expected);
+  const [table = ''] = /Lag by partition +group billing.*?(\r\n\r\n|$)/s.exec(totals) ?? [];
+  t.deepEqual(lagsIn(table), expected);
 });
 
 liveTest(`the deliveries, lag and findings of a share group agree with what its member saw${skipped}`, async (t) => {

@@ -31,7 +31,7 @@ for (const [limit, { maxRecords, perBatch, valueBytes }] of Object.entries(inspe
       produce(index, { 'orders-0': { baseOffset: index * perBatch, records } }),
     );
     const page = await pageOf(['--topic', 'orders'], scratchFile(t, 'a.pcap', captureOf({ script })));
-    t.regex(textOf(page, 'Keys and values'), new RegExp(`of the first ${maxRecords.toLocaleString('en-US')} records written`));
+    t.regex(textOf(page, 'Keys and values'), new RegExp(`the first ${maxRecords.toLocaleString('en-US')} records written`));
   });
 }
 
