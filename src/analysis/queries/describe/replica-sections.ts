@@ -104,9 +104,9 @@ export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section
     [
       { heading: 'leader', of: ([{ leader }]) => leader && say.broker(leader) },
       { heading: 'follower', of: ([{ row }]) => message`broker ${say.node(row.broker)}` },
-      { heading: 'partitions', of: ({ length }) => length },
       { heading: 'out of sync', of: outOfSync, isRare: true },
       ...progressColumns(facts, (same) => delayOf(same.flatMap(({ delays }) => delays))),
+      { heading: 'partitions', of: ({ length }) => length, isExtra: true },
     ],
     optionsFor(rows),
   );
