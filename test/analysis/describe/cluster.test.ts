@@ -244,7 +244,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     /No unusual errors/,
     /being idle/,
   ],
-  ["a broker's followers and topics", broker(1), slowFollower, /Topics .* orders partition 0 10 .* broker 1 broker 3 1 0 500 ms/],
+  ["a broker's followers and topics", broker(1), slowFollower, /Topics .* orders partition 0 10 .* broker 1 broker 3 0 500 ms/],
   [
     'a leader change',
     ORDERS,

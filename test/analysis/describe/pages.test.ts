@@ -36,7 +36,7 @@ test.serial('a value that was set after the last response is marked, and --until
   const script = [describe(0, 'topic:orders', [set('retention.ms', '1000')]), alter(5, 'topic:orders', [['retention.ms', 0, '2000']])];
   t.regex(textOf(await page(t, ORDERS, { script }), 'Configs'), /retention\.ms 2000 \(2 s\) set on the topic, not read back/);
   const earlier = await page(t, [...ORDERS, '--until', '+3s'], { script });
-  t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic A segment is deleted/);
+  t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic How long records are kept/);
   t.regex(
     earlier,
     /^Findings +none, which does not rule out a problem.*\nNo unusual errors were seen\. No admin changes, writes or reads were seen\.$/m,
