@@ -15,12 +15,13 @@ export interface CapturePoint {
   readonly hasChanged: boolean;
 }
 
-/** `at broker 1, which leads 257 of 774 partitions and coordinates ≥ 12 groups` */
+/** `at broker 1, which leads 257 of 774 partitions and coordinates at least 12 groups` */
 export function capturePointText({ broker, leads, partitions, groups, hasChanged }: CapturePoint): string {
+  const [lead, coordinate] = hasChanged ? ['led', 'coordinated'] : ['leads', 'coordinates'];
   const roles = [
-    leads !== null && partitions !== null && `leads ${countText(leads)} of ${many(partitions, 'partition')}`,
-    partitions === null && leads && `leads ≥ ${many(leads, 'partition')}`,
-    groups > 0 && `coordinates ≥ ${many(groups, 'group')}`,
+    leads !== null && partitions !== null && `${lead} ${countText(leads)} of ${many(partitions, 'partition')}`,
+    partitions === null && leads && `${lead} at least ${many(leads, 'partition')}`,
+    groups > 0 && `${coordinate} at least ${many(groups, 'group')}`,
   ].filter(Boolean);
-  return `at broker ${broker}${roles.length === 0 ? '' : `, which ${hasChanged ? 'at the end ' : ''}${roles.join(' and ')}`}`;
+  return `at broker ${broker}${roles.length === 0 ? '' : `${hasChanged ? '. At the end it' : ', which'} ${roles.join(' and ')}`}`;
 }

@@ -1,4 +1,4 @@
-import { bytesText, countText, many } from '../base/text/quantities.ts';
+import { bytesText, many } from '../base/text/quantities.ts';
 import type { Count } from './scalars.ts';
 
 /** What a share is of. Bytes exclude size prefixes. A connection is new if the capture has its handshake and its first request. */
@@ -41,13 +41,6 @@ export interface LoadRow {
 
 export const LOAD_TITLE = 'Busiest clients';
 
-export const measureNames: Record<LoadMeasure, string> = {
-  requests: 'requests',
-  requestBytes: 'request bytes',
-  responseBytes: 'response bytes',
-  newConnections: 'new connections',
-};
-
 /** Fewer clients can be read one by one. */
 const MIN_CLIENTS_FOR_SHARES = 25;
 const SHARES_SHOWN = 2;
@@ -57,12 +50,15 @@ export function leadingShares(rows: readonly LoadRow[]): LoadRow[] {
   return rows.filter(({ rank, totalClients }) => totalClients >= MIN_CLIENTS_FOR_SHARES && rank <= SHARES_SHOWN);
 }
 
-export function amountText(measure: LoadMeasure, amount: number): string {
-  return measure === 'requestBytes' || measure === 'responseBytes' ? bytesText(amount) : countText(amount);
-}
-
-export function shareText({ share }: LoadRow): string {
-  return share < 0.005 ? '<1 %' : `${Math.round(share * 100)} %`;
+/** What the service did: `sent 11 % of all request bytes (383 kB of Produce)` */
+export function shareText({ measure, share, amount, apiName }: LoadRow): string {
+  const percent = share < 0.005 ? '<1 %' : `${Math.round(share * 100)} %`;
+  return {
+    requests: `sent ${percent} of all requests (${many(amount, `${apiName} request`)})`,
+    requestBytes: `sent ${percent} of all request bytes (${bytesText(amount)} of ${apiName})`,
+    responseBytes: `received ${percent} of all response bytes (${bytesText(amount)} of ${apiName})`,
+    newConnections: `opened ${percent} of all new connections (${many(amount, 'connection')})`,
+  }[measure];
 }
 
 /** `190 clients seen; replication (1.2 MB) is not counted` */

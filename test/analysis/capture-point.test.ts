@@ -40,34 +40,30 @@ async function outputOf(t: ExecutionContext, args: readonly string[], connection
 }
 
 const headings: readonly (readonly [title: string, connections: ScriptedConnection[], expected: string | null])[] = [
-  ['all topics were listed', atFirstBroker(), 'at broker 1, which leads 2 of 3 partitions and coordinates ≥ 1 group'],
+  ['all topics were listed', atFirstBroker(), 'at broker 1, which leads 2 of 3 partitions and coordinates at least 1 group'],
   [
     'a group moved away',
     atFirstBroker(from('10.0.0.9', [heartbeat(90, 'member-2', NOT_COORDINATOR)])),
-    'at broker 1, which at the end leads 2 of 3 partitions',
+    'at broker 1. At the end it led 2 of 3 partitions',
   ],
   [
     'a group moved away and came back',
     atFirstBroker(from('10.0.0.9', [heartbeat(40.5, 'member-2', NOT_COORDINATOR)])),
-    'at broker 1, which leads 2 of 3 partitions and coordinates ≥ 1 group',
+    'at broker 1, which leads 2 of 3 partitions and coordinates at least 1 group',
   ],
   [
     'a leader moved',
     atFirstBroker(from('10.0.0.9', [inNextEpoch(leaders(50, 2, 2, 1))])),
-    'at broker 1, which at the end leads 1 of 3 partitions and coordinates ≥ 1 group',
+    'at broker 1. At the end it led 1 of 3 partitions and coordinated at least 1 group',
   ],
-  [
-    'the broker restarted',
-    [...untilStop, from('10.0.0.5', [leaders(30, 1, 2, 1)])],
-    'at broker 1, which at the end leads 2 of 3 partitions',
-  ],
+  ['the broker restarted', [...untilStop, from('10.0.0.5', [leaders(30, 1, 2, 1)])], 'at broker 1. At the end it led 2 of 3 partitions'],
   ['the broker stayed down', untilStop, 'at broker 1'],
   [
     'some topics were listed',
     [from('10.0.0.7', [leaders(0, 1, 2, 1)]), from('10.0.0.8', writes(1))],
-    'at broker 1, which leads ≥ 2 partitions',
+    'at broker 1, which leads at least 2 partitions',
   ],
-  ['no partition was listed', [from('10.0.0.7', [leaders(0)]), member], 'at broker 1, which coordinates ≥ 1 group'],
+  ['no partition was listed', [from('10.0.0.7', [leaders(0)]), member], 'at broker 1, which coordinates at least 1 group'],
   ['a client also reaches another broker', atFirstBroker(from('10.0.0.9', writes(1), { server: SECOND })), null],
   ['there is one client host', [from('10.0.0.7', [listsAll])], null],
   ['no other broker is known', [from('10.0.0.7', writes(0)), member], null],

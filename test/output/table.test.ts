@@ -50,3 +50,13 @@ test('a column with one value moves beside the title on a terminal, and stays in
   t.is(new TablePrinter(80, plain).print(table), 'Lag  group billing\n  topic\n  a\n  b\n  A sentence.\n');
   t.is(new TablePrinter(null, plain).print(table), 'Lag\n  group    topic\n  billing  a\n  billing  b\n  A sentence.\n');
 });
+
+test('a column with an empty cell stays, unless it is sparse', (t) => {
+  const plain = createTheme(new Chalk({ level: 0 }));
+  const rows = ['ann', 'ann', ''].map((user) => ['a', user].map((text) => ({ text, style: plain.name })));
+  const titleOf = (isSparse: boolean) => {
+    const columns = [{ heading: 'client' }, { heading: 'user', isSparse, ifSame: (user: string) => `user ${user}` }];
+    return new TablePrinter(80, plain).print({ title: 'Clients', columns, rows }).split('\n')[0];
+  };
+  t.deepEqual([titleOf(false), titleOf(true)], ['Clients', 'Clients  user ann']);
+});

@@ -15,10 +15,9 @@ export function configId({
 
 /** One line for each key and note; no table if there are no notes. */
 export function noteTables(notes: readonly ConfigNoteRow[], list: ResourceLister, cells: Cells): Table[] {
-  const rows = groupByFields(notes, ({ key, text }) => [key, text]).map((alike) => [
-    cells.plain(alike[0].key),
-    cells.subject(list(alike.map((row) => listedResource(row, row.clusterId ? ` of cluster ${row.clusterId}` : '')))),
-    cells.notable(alike[0].text),
-  ]);
-  return rows.length === 0 ? [] : [{ title: 'Notes', columns: ['', '', ''].map((heading) => ({ heading })), prose: true, rows }];
+  const rows = groupByFields(notes, ({ key, text }) => [key, text]).map((alike) => {
+    const resources = list(alike.map((row) => listedResource(row, row.clusterId ? ` of cluster ${row.clusterId}` : '')));
+    return [cells.notable(`${alike[0].key} of ${resources}: ${alike[0].text}`)];
+  });
+  return rows.length === 0 ? [] : [{ title: 'Notes on configs', columns: [{ heading: '' }], prose: true, rows }];
 }

@@ -109,11 +109,16 @@ export function showTraffic(
     table(ofType(rows, 'group'), groupTable, first),
     table(ofType(rows, 'lag'), lagTable, (all) => first(all.filter(({ lag }) => lag))),
     table(ofType(rows, 'partition'), partitionTable, (all) =>
-      first(all.filter((row) => row.recordsProduced !== null || row.bytesConsumed)),
+      writtenFirst(first(all.filter((row) => row.recordsProduced !== null || row.bytesConsumed)), (row) => row.recordsProduced !== null),
     ),
   ];
   const head = headOf(printer, cells, unread);
   return [head, ...tables.map((each) => printer.print(each))].filter((part) => part !== '').join('\n');
+}
+
+/** A row without writes has few known values, so it makes a poor first row. */
+function writtenFirst<Row>(rows: readonly Row[], isWritten: (row: Row) => boolean): Row[] {
+  return rows.toSorted((one, other) => Number(isWritten(other)) - Number(isWritten(one)));
 }
 
 function headOf(printer: TablePrinter, cells: Cells, unread: readonly Unread[]): string {
@@ -128,7 +133,10 @@ export function unreadWarnings(unread: readonly Unread[], cells: Cells): Cell[] 
 
 /** The largest topics with their producers, for `summary`. */
 export function largestTopicTable(topics: readonly TopicRow[], cells: Cells): Table {
-  const used = topics.filter(({ producerCount, bytesConsumed }) => producerCount > 0 || bytesConsumed);
+  const used = writtenFirst(
+    topics.filter(({ producerCount, bytesConsumed }) => producerCount > 0 || bytesConsumed),
+    ({ producerCount }) => producerCount > 0,
+  );
   const unnamed = used.some(({ topic, topicId }) => topic === topicId)
     ? [cells.muted('Topics without a name in the capture are shown by id: see kafka-topics --describe.')]
     : [];
@@ -167,7 +175,8 @@ function largestFlowTables(all: readonly FlowRow[], topics: readonly TopicRow[],
   const isFolded = lines.some((row) => instancesOf(row) > 1);
   const footers =
     more > 0 || isFolded ? [cells.command(['traffic', '--rows', 'flow'], more > 0 ? `and ${rest}: ` : 'Each instance: ')] : [];
-  return [{ ...flowTable(shown, [], cells, leftOut.flow !== undefined), footers }, errorTable(shown, cells)];
+  const ordered = writtenFirst(shown, ({ total }) => Boolean(total?.producerCount));
+  return [{ ...flowTable(ordered, [], cells, leftOut.flow !== undefined), footers }, errorTable(shown, cells)];
 }
 
 /** If not all flows fit, one line is left for the sum of the others. */
@@ -191,7 +200,7 @@ function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
     [
       { heading: 'topic', cell: (row) => cells.subject(row.topic) },
       { heading: 'cluster', cell: (row) => cluster(row, cells) },
-      { heading: 'records', isNumber: true, cell: (row) => cells.count(row.records) },
+      { heading: 'records in', isNumber: true, cell: (row) => cells.count(row.records) },
       { heading: 'refused', isNumber: true, cell: (row) => refused(row, cells) },
       { heading: 'aborted', isNumber: true, cell: (row) => aborted(row, cells) },
       { heading: 'bytes in', isNumber: true, cell: (row) => size(row.bytes, cells) },
@@ -264,7 +273,10 @@ function flowLines({ total, flows, hidden }: TopicFlows, isPartial: boolean): Fl
 function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLine>[], cells: Cells, isPartial = false): Table {
   const flows = topics.flatMap((topic) => topic.flows);
   const lines = topics.flatMap((topic) => flowLines(topic, isPartial));
-  const isOneHost = topics.every(({ hidden }) => hidden.length === 0) && flows.every((row) => instancesOf(row) === 1);
+  // The title also speaks for the flows that have no line of their own.
+  const all = topics.flatMap((topic) => [...topic.flows, ...topic.hidden]);
+  const agree = (some: readonly FlowRow[], member: keyof FlowRow) => !isPartial && some.every((row) => row[member] === some[0]?.[member]);
+  const [producers, withRecords] = [all.filter(({ role }) => role === 'producer'), all.filter(({ records }) => records !== 0)];
   const ofFlow =
     (cell: (row: FlowRow) => Cell | null) =>
     ({ flow }: FlowLine) =>
@@ -295,13 +307,22 @@ function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLi
       { heading: 'bytes', isNumber: true, cell: ({ volume }) => (volume ? size(volume.bytes, cells) : null) },
       { heading: 'over time', cell: ({ volume }) => (volume ? cells.good(sparkline(volume.bytesOverTime)) : null) },
       extra('transactions', transactionsText),
-      { ...extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)), ifSame: (acks) => `producers use acks=${acks}` },
+      {
+        ...extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)),
+        isSparse: agree(producers, 'acks'),
+        ifSame: (acks) => `producers use acks=${acks}`,
+      },
       extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
       {
         ...extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)),
-        ...(isOneHost && { ifSame: (host) => `clients are on ${host}` }),
+        isSparse: agree(all, 'client') && all.every((row) => instancesOf(row) === 1),
+        ifSame: (host) => `clients are on ${host}`,
       },
-      { ...extra('codec', (row) => row.compression), ifSame: (codec) => (codec === 'none' ? 'no compression' : `codec ${codec}`) },
+      {
+        ...extra('codec', (row) => row.compression),
+        isSparse: agree(withRecords, 'compression'),
+        ifSame: (codec) => (codec === 'none' ? 'no compression' : `codec ${codec}`),
+      },
       extra('records/batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
       extra('principal', (row) => row.principal),
       ...more,

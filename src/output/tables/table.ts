@@ -95,9 +95,10 @@ export class TablePrinter {
 
 /** Applies `ifSame` of each column. */
 function withoutSameColumns(table: Table): Table {
-  const words = table.columns.map(({ ifSame }, index) => {
-    const [first = '', ...others] = table.rows.flatMap((row) => row[index]?.text || []);
-    return others.length > 0 && others.every((text) => text === first) ? ifSame?.(first) : undefined;
+  const words = table.columns.map(({ ifSame, isSparse }, index) => {
+    if (ifSame === undefined) return undefined;
+    const [first, ...others] = table.rows.map((row) => row[index]?.text).filter((text) => text || !isSparse);
+    return first && others.length > 0 && others.every((text) => text === first) ? ifSame(first) : undefined;
   });
   const same = words.filter(Boolean).join(', ');
   const isKept = (_: unknown, index: number) => words[index] === undefined;

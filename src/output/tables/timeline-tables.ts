@@ -271,13 +271,14 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     ),
   ];
   const isValueExplained = from.value !== to.value && [...by, ...inherited].some((cause) => !isRemoval(cause));
+  const isSameValue = to.value !== null && from.value === to.value;
   const showsNewSource = effect === 'changed' && to.sourceName !== null && from.source !== to.source && !isValueExplained;
   const text = [
     causes.length > 0 ? listText(causes) : unrequestedText(row, cells),
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     textOf(effectMessage(changeOf(row))),
     textOf(readBackMessage(changeOf(row))),
-    showsNewSource && `now ${sourceText(to.sourceName, to.isDefault)}`,
+    showsNewSource && `${isSameValue ? 'the value is the same, but now' : 'the new value is'} ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)

@@ -32,7 +32,20 @@ const deletion = (at: number): ScriptedExchange => ({
   response: { throttleTimeMs: 0, responses: [{ name: 'orders', errorCode: 0 }] },
 });
 
+const withSource = (at: number, value: string, source: number) => describe(at, 'topic:orders', [{ key: KEY, value, source }]);
+const unset = (at: number) => alter(at, 'topic:orders', [[KEY, 1, null]]);
+
 const stories: readonly (readonly [title: string, script: readonly ScriptedExchange[], lines: readonly string[]])[] = [
+  [
+    'the value that a deleted override leaves',
+    [withSource(1, '2', 1), unset(2), withSource(9, '1', 5)],
+    ["@2 1 client tool deleted the override; the new value is Kafka's default"],
+  ],
+  [
+    'that a deleted override was equal to the default',
+    [withSource(1, '1', 1), unset(2), withSource(9, '1', 5)],
+    ["@2 1 client tool deleted the override; the value is the same, but now Kafka's default"],
+  ],
   [
     'a deletion between the changes before and after it',
     [create(1, { [KEY]: '1' }), set(2, '2'), deletion(3), create(4, { [KEY]: '3' })],
@@ -71,7 +84,7 @@ const stories: readonly (readonly [title: string, script: readonly ScriptedExcha
     [
       '@1 2 client tool set it',
       '@3 - client tool deleted the topic',
-      "@30 1 the topic was created again, between @3 and @30; now Kafka's default",
+      "@30 1 the topic was created again, between @3 and @30; the new value is Kafka's default",
     ],
   ],
 ];
@@ -97,4 +110,22 @@ test.serial('timeline keeps apart the writes to different resources that changed
 test.serial('timeline on a terminal counts the last of many writes that changed nothing', async (t) => {
   const round = (start: number) => Array.from({ length: 13 }, (_, index) => set(start + index, '2', `topic:t${index}`));
   t.is((await timedLines(t, [...round(0), ...round(20)])).at(-1), 'and 3 more, which --topic or a pipe shows');
+});
+
+test.serial('a note on a config is one sentence that names the key and the topic', async (t) => {
+  const script = [
+    alter(0, 'topic:orders', [['retention.ms', 0, '60000']]),
+    describe(1, 'topic:orders', [
+      { key: 'retention.ms', value: '60000', source: 1 },
+      { key: 'cleanup.policy', value: 'compact', source: 1 },
+    ]),
+  ];
+  const { stdout } = await runInProcess(['timeline', '--no-color', scratchFile(t, 'a.pcap', captureOf({ script }))], {
+    columns: 100,
+    rows: 50,
+  });
+  t.regex(
+    String(stdout),
+    /^Notes on configs\n {2}retention\.ms of topic orders: this setting has no effect without cleanup\.policy=delete$/m,
+  );
 });

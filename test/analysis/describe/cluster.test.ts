@@ -7,7 +7,7 @@ import { connectionFrom, exchange, OK, ordersMetadata } from '../cluster-lab.ts'
 import { commits, consumerConnection, reads, writes } from '../consumer-lab.ts';
 import { changed, join, leaders, range, sync } from '../group-lab.ts';
 import { captureOf, describe, metadata, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
-import { batch, fetch, produce } from '../traffic-lab.ts';
+import { batch, commit, fetch, produce } from '../traffic-lab.ts';
 import { pageOf } from './page.ts';
 
 // Brokers, replicas and what a client does with them, in rows and on pages.
@@ -383,7 +383,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the assignor, and the lag in time',
     BILLING,
     [consumerConnection(member, reads(1, 0, 0, 0), reads(2, 0, 9, 9), commits(22, 5))],
-    /assignor range.* lag in time .* 4 20 s/,
+    /assignor range.* uncommitted for .* 4 20 s/,
   ],
   [
     'the markers in a lag',
@@ -446,7 +446,55 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the close of a connection that began before the capture',
     broker(1),
     [shop(ordersMetadata(0)), { client: '10.0.0.8:40000', script: [], handshake: false, closedBy: 'server', closedAt: 5 }],
-    /closed by the server after being idle since the start of the capture/,
+    /1 idle connection from 10\.0\.0\.8 to broker 1 \S+ closed by the server\./,
+  ],
+  [
+    'no error for an idle connection that its client closed',
+    broker(1),
+    [shop(ordersMetadata(0)), { client: '10.0.0.8:40000', script: [], handshake: false, closedAt: 5 }],
+    /No unusual errors were seen/,
+  ],
+  [
+    'health checks as routine, and other empty connections as closed',
+    broker(1),
+    [
+      shop(ordersMetadata(0)),
+      ...range(3).map((at) => ({ client: `10.0.0.8:4000${at}`, script: [], closedAt: 5 * (at + 1) })),
+      { client: '10.0.0.7:40000', script: [], closedAt: 20 },
+    ],
+    /Routine: health checks from .* 1 connection from 10\.0\.0\.7 to/,
+    /connections? from 10\.0\.0\.8/,
+  ],
+  [
+    'what "in flight" means',
+    broker(1),
+    [connectionFrom('shop', [ordersMetadata(0), { ...writes(1, 0), response: null }], { closedBy: null })],
+    /Requests "in flight": the capture ended before the response /,
+  ],
+  [
+    "in how many partitions a follower's lag was measured",
+    broker(1),
+    [
+      shop(leaders(0, 1, 1)),
+      connectionFrom('broker-2-fetcher-0', [
+        fetch(1, { 'orders-0': { fetchOffset: 5 } }, { 'orders-0': { highWatermark: 5 } }, { fields: { replicaId: 2 } }),
+      ]),
+    ],
+    /lag in records lag measured in .*broker 1 broker 2 0 1 of 2 partitions/,
+  ],
+  [
+    'in words that a commit had no generation',
+    ['--group', 'billing'],
+    [
+      shop(
+        changed(commit(1, 'billing', { 'orders-0': { committedOffset: 1, errorCode: 25 } }), {
+          memberId: '',
+          generationIdOrMemberEpoch: -1,
+        }),
+      ),
+    ],
+    /UNKNOWN_MEMBER_ID.* The commit came from outside the group/,
+    /generationIdOrMemberEpoch/,
   ],
 ];
 

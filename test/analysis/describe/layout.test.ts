@@ -26,6 +26,17 @@ test('equal rows are folded only in a section that is too long', (t) => {
   t.deepEqual(linesOf(2, { a: 5, b: 5, c: 9 }), [['a and b (each of 2): 5', 'c: 9'], 0]);
 });
 
+test('a folded row is abnormal if any of its items is', (t) => {
+  const items = Object.entries({ a: 5, stuck: 5, c: 9 });
+  const { rows = [] } = table({ style: { maxRows: 2 } }, 'Readers', items, columns, {
+    weightOf: ([id]) => (id === 'stuck' ? ABNORMAL : 0),
+  });
+  t.deepEqual(
+    rows.map(({ isAbnormal }) => isAbnormal),
+    [true, false],
+  );
+});
+
 type Read = readonly [client: string, topic: string, partitions: number[], errors: number];
 const readColumns: Column<Read>[] = [
   { heading: 'client', of: ([id]) => name('client', id), ifSame: after('client') },

@@ -332,7 +332,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the lag in time of a record that is older than the capture is unknown',
     BILLING,
     [consumerConnection(member, reads(1, 0, 5, 900), commits(2, 5), heartbeat(9), commits(10, 5))],
-    / 895 +≥ 9 s, maybe far more/,
+    / 895 +9 s or much longer/,
   ],
   [
     'a page has no caveat if all leaders are in the capture',
@@ -364,6 +364,42 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     ORDERS,
     [shop(ordersMetadata(0, { host: 'kafka-N' }), heartbeat(1))],
     /may be missing: the capture doesn't show which broker is at 10\.0\.0\.1:9092/,
+  ],
+  [
+    'a client that reaches several brokers by other addresses has all its requests in the capture',
+    ORDERS,
+    [shop(ordersMetadata(0, { host: 'kafka-N' })), atBroker2(heartbeat(1))],
+    /^Capture: .*\n\nFindings/m,
+  ],
+  [
+    'a capture at a broker may lack requests, even if it has only one client host',
+    ORDERS,
+    [
+      shop(ordersMetadata(0, { host: 'kafka-N', leaderId: 2 })),
+      connectionFrom('broker-1-fetcher-0', [fetch(1, { 'audit-0': {} }, {}, { fields: { replicaId: 1 } })], {
+        client: '10.0.0.1:40000',
+        server: '10.0.0.3:9092',
+      }),
+    ],
+    /Requests to broker 2 \(partition leader\) may be missing/,
+  ],
+  [
+    'a broker that fetches from several others is not taken for the host of all clients',
+    ORDERS,
+    ['10.0.0.2:9092', '10.0.0.3:9092'].map((server, at) =>
+      connectionFrom(
+        'broker-1-fetcher-0',
+        [fetch(0, { 'audit-0': {} }, {}, { fields: { replicaId: 1 } }), ordersMetadata(1, { host: 'kafka-N' })],
+        { client: `10.0.0.1:4000${at}`, server },
+      ),
+    ),
+    /Requests to broker 1 \(partition leader\) may be missing/,
+  ],
+  [
+    'the partitions of one topic do not make up for the unknown ones of another',
+    BILLING,
+    [consumerConnection(leaders(0, 1, 1, 1), member, commits(1, 5), commit(2, 'billing', { 'audit-0': { committedOffset: 1 } }))],
+    /may not show all partitions and their leaders\./,
   ],
   [
     'a log that grows without a writer says that the writer is not in the capture',

@@ -79,14 +79,11 @@ test('an offline log directory explains the ISR and the storage error', async (t
 test("a broker's page has its offline log directory, and counts its replicas", async (t) => {
   const page = await pageOf(['--resource', 'broker:2'], OFFLINE_DIR);
   t.regex(textOf(page, 'Findings'), /✖ +Log directory "\/srv\/disk2\/kafka" of broker 2 was offline/);
-  t.regex(
-    textOf(page, 'Leaders and load'),
-    /Broker 2 holds 15 replicas of the 15 partitions whose replicas were seen; 7 of its replicas are offline\./,
-  );
+  t.regex(textOf(page, 'Leaders and load'), /Broker 2 holds a replica of all 15 known partitions; 7 of its replicas are offline\./);
 });
 
 test("a broker's page says when it holds no replica", async (t) => {
   const capture = captureOf(connectionFrom('ops', [ordersMetadata(1, { isrNodes: [1, 2], replicaNodes: [1, 2] })]));
   const page = await pageOf(['--resource', 'broker:3'], scratchFile(t, 'a.pcap', capture));
-  t.regex(textOf(page, 'Leaders and load'), /Broker 3 holds no replica of the 1 partition whose replicas were seen\./);
+  t.regex(textOf(page, 'Leaders and load'), /Broker 3 holds no replica of the 1 known partition\./);
 });

@@ -8,7 +8,8 @@ import * as say from '../say.ts';
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
 export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
   const hosts = unique(alike, ({ host }) => host).map(say.host);
-  return message`${say.pluralize(alike.length, 'connection')} from ${say.list(hosts)} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
+  const connections = say.pluralize(alike.length, wasIdle(alike[0]) && alike[0].outcome !== 'refused' ? 'idle connection' : 'connection');
+  return message`${connections} from ${say.list(hosts)} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
 }
 
 /** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
@@ -26,10 +27,10 @@ export function brokerHostSentence(model: Model, alike: NonEmpty<Connection>): M
 
 export const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes === 0 && attempts === 0;
 
+/** What the client had sent. Empty for an idle connection, whose beginning is not in the capture. */
 export function beginningOf(connection: Connection): string {
   const { clientBytes, clientFirstBytes: bytes } = connection;
-  if (clientBytes === 0)
-    return wasIdle(connection) ? 'after being idle since the start of the capture' : 'before any data was sent to the server';
+  if (clientBytes === 0) return wasIdle(connection) ? '' : 'before any data was sent to the server';
   return isProxyHeader(bytes)
     ? 'after a PROXY protocol header'
     : isTls(bytes)
@@ -46,5 +47,5 @@ function outcomeText(alike: NonEmpty<Connection>): Message {
       'SYN',
     )}`;
   const [verb, , closer] = outcome.split('-');
-  return literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`);
+  return literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`.trimEnd());
 }

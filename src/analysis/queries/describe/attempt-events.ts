@@ -28,6 +28,15 @@ const silentServers = oncePerCapture(
   ({ connections }) => new Set(connections.flatMap(({ outcome, server }) => (outcome === 'unanswered' ? server : []))),
 );
 
+const healthChecksAt = lookup(
+  ({ findings }) => findings.filter(({ row, wording }) => row.code === 'health-checks' && wording.routine !== null),
+  ({ linked }) => linked.finding.about.servers ?? [],
+);
+
+function isHealthCheck(facts: PageFacts, { host, server, clientBytes }: Connection): boolean {
+  return clientBytes === 0 && healthChecksAt(facts, [server]).some(({ linked }) => linked.finding.about.hosts?.includes(host));
+}
+
 export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   const { model } = facts;
   const isFailed = (each: Connection) => each.outcome !== 'open' && (each.serverBytes === 0 || each.outcome === 'closed-by-server');
@@ -35,12 +44,14 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   const silent = silentServers(facts);
   const isIgnored = (each: Connection) =>
     silent.has(each.server) && each.attempts > 0 && each.answer === null && each.clientBytes + each.serverBytes === 0;
-  // Only brokers and controllers connect to a controller, and a client that closes an idle connection has not failed.
-  const isOfOtherProcess = (each: Connection) =>
-    subjects.brokers.length === 0 && (brokerAt(model, each.server).isController || (wasIdle(each) && each.outcome === 'closed-by-client'));
+  // A client that closes an idle connection has not failed. A broker's page has the health checks among its findings.
+  const isRoutine = (each: Connection) =>
+    each.outcome === 'closed-by-client' && (wasIdle(each) || (subjects.brokers.length > 0 && isHealthCheck(facts, each)));
+  // Only brokers and controllers connect to a controller.
+  const isOfOtherProcess = (each: Connection) => subjects.brokers.length === 0 && brokerAt(model, each.server).isController;
   const failed = attemptsAbout(facts, keysOf(subjects))
     .map((each): Connection => (isIgnored(each) ? { ...each, outcome: 'unanswered' } : each))
-    .filter((each) => isFailed(each) && !isOfOtherProcess(each) && !lacksOneDirection(model, each));
+    .filter((each) => isFailed(each) && !isRoutine(each) && !isOfOtherProcess(each) && !lacksOneDirection(model, each));
   const own = new Set(subjects.clients);
   const isShared = (host: string) => own.size > 0 && hasOtherClients(facts, host, own);
   return groupByFields(failed, (each) => [`${each.server}`, each.outcome, beginningOf(each), subjects.brokers.length > 0 || each.host]).map(

@@ -29,10 +29,16 @@ export function soleClientHostNote(facts: PageFacts): Message | undefined {
   return host === undefined ? undefined : message`All clients in the capture are on ${say.host(host)}.`;
 }
 
-/** A capture on the clients' host has all their requests, whichever brokers they went to. */
+/**
+ * A capture on the clients' host has all their requests, whichever brokers they went to. A follower fetches from several brokers too,
+ * but a capture on its host lacks the requests of their clients.
+ */
 function isCapturedAtClients(facts: PageFacts): boolean {
-  const brokerHosts = new Set([...facts.clientsByBroker.keys()].flatMap(({ servers }) => servers.map(({ host }) => host)));
-  return soleClientHost(facts) !== undefined && brokerHosts.size > 1;
+  const clientHost = soleClientHost(facts);
+  const reached = [...facts.clientsByBroker].filter(([, clients]) =>
+    clients.some(({ host, nodeId }) => host === clientHost && nodeId === null),
+  );
+  return unique(reached, ([{ servers }]) => servers[0]?.host).length > 1;
 }
 
 /** For when the brokers that matter to a page are unknown, so that we can't tell whether they were captured. */

@@ -81,10 +81,11 @@ function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sente
   if (nodeId === null || listed === 0) return null;
   const held = brokers.held.get(broker) ?? [];
   const offline = held.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
-  const replicas = held.length === 0 ? literal('no replica') : say.pluralize(held.length, 'replica');
+  const some = held.length === listed && listed > 1 ? literal('all') : message`${say.number(held.length)} of the`;
+  const replicas = held.length === 0 ? literal('no replica of the') : message`a replica of ${some}`;
   return say.joined(
     '; ',
-    message`${say.broker(broker)} holds ${replicas} of the ${say.pluralize(listed, 'partition')} whose replicas were seen`,
+    message`${say.broker(broker)} holds ${replicas} ${say.pluralize(listed, 'known partition')}`,
     offline > 0 && message`${say.number(offline)} of its replicas ${offline === 1 ? 'is' : 'are'} offline`,
   );
 }

@@ -76,15 +76,17 @@ function isWaitOpen({ lag, seconds }: Lag): boolean {
 }
 
 function waitText(facts: PageFacts, item: Lag): Message | null {
-  const text = quantityText(facts, item.seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
-  return text && isWaitOpen(item) ? message`${text}, maybe far more` : text;
+  const { lag, seconds } = item;
+  if (seconds === null || lag?.value === 0) return null;
+  if (isWaitOpen(item)) return message`${say.duration(seconds.value * 1000)} or much longer`;
+  return quantityText(facts, seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
 }
 
 export function lagColumns<Item extends Lag>(facts: PageFacts, items: readonly Item[]): (Column<Item> | false)[] {
   const hasWaits = items.some(({ seconds }) => (seconds?.value ?? 0) >= 1);
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },
-    hasWaits && { heading: 'lag in time', of: (item) => waitText(facts, item), isNumber: true, isExtra: true },
+    hasWaits && { heading: 'uncommitted for', of: (item) => waitText(facts, item), isNumber: true, isExtra: true },
     { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), isRare: true },
   ];
 }

@@ -218,11 +218,12 @@ function errorSentences({ model, details: log, end }: PageFacts, subjects: Subje
   const [sentRequest, ...otherRequests] = unique(failures, (failure) => log.requests.failed.get(failure.request.sentAt)).filter(
     (each) => each !== undefined,
   );
-  const fields = details.fields.map(
-    ([field, value]) => message`${literal(field)} ${typeof value === 'number' ? value : say.quoted(value)}`,
-  );
   const messages = failures.flatMap(({ details: { message: text } }) => (text === null ? [] : [say.quoted(text.replace(/\.$/, ''))]));
   const [explanation, hint] = [refusal && explainRefusal(model, refusal), hintOf(model, first, spanOf(failures).last)];
+  // The hint says in words that such a commit came from outside the group.
+  const fields = details.fields
+    .filter(([field, value]) => !(hint?.sentence && field === 'generationIdOrMemberEpoch' && value === -1))
+    .map(([field, value]) => message`${literal(field)} ${typeof value === 'number' ? value : say.quoted(value)}`);
   const probableCause = explanation?.probableCause || hint?.probableCause;
   const batchSizes = batchSizeSentence(failures);
   return [

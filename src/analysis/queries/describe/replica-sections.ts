@@ -13,23 +13,28 @@ import { delayOf, involves, type Replica } from '../replicas.ts';
 import { configsOf, type LastValue, lastValuesOf } from './last-values.ts';
 import { lookup } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
-import { quantityColumn } from './quantity.ts';
 import { ABNORMAL, after, type Column, millis, name, nodeIds, numberList, offset, table } from './table.ts';
 
 const DELAY_NOTE = literal('"delay" is the median time until the follower confirms a write; acks=all waits for the ISR');
 
-/** The columns for a row of replicas that have one follower and one leader. */
-function progressColumns(facts: PageFacts, delay: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs']): Column<NonEmpty<Replica>>[] {
-  const lagOf = (replicas: readonly Replica[]) => {
-    const lags = replicas.flatMap(({ row }) => row.lag ?? []);
-    return lags.length === 0 ? null : { value: sumOf(lags, (lag) => lag), partitions: { known: lags.length, all: replicas.length } };
-  };
+const lagsOf = (replicas: readonly Replica[]) => replicas.flatMap(({ row }) => row.lag ?? []);
+
+/** The columns for a row of replicas that have one follower and one leader. `isPartial`: some lag is a sum over only some of them. */
+function progressColumns(
+  facts: PageFacts,
+  delay: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs'],
+  isPartial = false,
+): (Column<NonEmpty<Replica>> | false)[] {
   const roundTripOf = (replicas: readonly Replica[]) => {
     const [fetch] = replicas.flatMap((replica) => replica.fetch ?? []);
     return fetch && paths(facts.model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
   };
   return [
-    quantityColumn(facts, 'total lag in records', lagOf),
+    { heading: 'lag in records', of: (replicas) => (lagsOf(replicas).length === 0 ? null : sumOf(lagsOf(replicas), (lag) => lag)) },
+    isPartial && {
+      heading: 'lag measured in',
+      of: (replicas) => message`${say.number(lagsOf(replicas).length)} of ${say.pluralize(replicas.length, 'partition')}`,
+    },
     { heading: 'delay', of: (replicas) => millis(delay(replicas)?.p50), isNumber: true },
     { heading: 'slowest', of: (replicas) => millis(delay(replicas)?.max), isNumber: true },
     {
@@ -97,6 +102,7 @@ export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section
   const rows = [...groupBy(replicas, ({ leader }) => leader).values()]
     .flatMap((same) => [...groupBy(same, ({ row }) => row.broker).values()])
     .filter((same) => same.some(({ fetch }) => fetch !== null) || outOfSync(same) > 0);
+  const isPartial = rows.some((same) => lagsOf(same).length > 0 && lagsOf(same).length < same.length);
   return table(
     facts,
     'Replication',
@@ -105,8 +111,8 @@ export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section
       { heading: 'leader', of: ([{ leader }]) => leader && say.broker(leader) },
       { heading: 'follower', of: ([{ row }]) => message`broker ${say.node(row.broker)}` },
       { heading: 'out of sync', of: outOfSync, isRare: true },
-      ...progressColumns(facts, (same) => delayOf(same.flatMap(({ delays }) => delays))),
-      { heading: 'partitions', of: ({ length }) => length, isExtra: true },
+      ...progressColumns(facts, (same) => delayOf(same.flatMap(({ delays }) => delays)), isPartial),
+      !isPartial && { heading: 'partitions', of: ({ length }) => length, isExtra: true },
     ],
     optionsFor(rows),
   );

@@ -69,10 +69,11 @@ export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], is
       { heading: 'received', of: ({ receivedBytes }) => size(receivedBytes), isNumber: true, isExtra: true },
     ],
     {
-      note:
-        isOfClient && usages.length > byApi.length && byApi.some(({ interval }) => interval)
-          ? literal('intervals are per broker')
-          : undefined,
+      note: say.joined(
+        '; ',
+        isOfClient && usages.length > byApi.length && byApi.some(({ interval }) => interval) && literal('intervals are per broker'),
+        byApi.some(({ inFlight }) => inFlight > 0) && literal('"in flight": the capture ended before the response'),
+      ),
       weightOf: ({ requests, unanswered }) => requests + (unanswered > 0 ? ABNORMAL : 0),
       facts: isOfClient ? behaviourSentences(facts, usages) : [],
     },

@@ -1,7 +1,6 @@
 import type { Section } from '../../../contract/description.ts';
-import { amountText, LOAD_TITLE, leadingShares, loadNote, measureNames, shareText } from '../../../contract/load-row.ts';
+import { LOAD_TITLE, leadingShares, loadNote, shareText } from '../../../contract/load-row.ts';
 import { literal, messageOf } from '../../../contract/message.ts';
-import * as say from '../../findings/say.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { loadRows } from '../load.ts';
 import { table } from './table.ts';
@@ -14,12 +13,9 @@ export function shareSection(scope: Scope): Section {
     LOAD_TITLE,
     rows,
     [
-      { heading: 'top client by', of: ({ measure }) => literal(measureNames[measure]) },
-      { heading: 'share', of: (row) => literal(shareText(row)), isNumber: true },
-      { heading: 'amount', of: ({ measure, amount }) => literal(amountText(measure, amount)), isNumber: true },
-      { heading: 'API', of: ({ apiKey }) => (apiKey === null ? [] : say.api(apiKey)) },
-      { heading: 'client', of: (row) => messageOf(row, 'service') },
+      { heading: '', of: (row) => messageOf(row, 'service') },
+      { heading: '', of: (row) => literal(shareText(row)) },
     ],
-    { note: rows.length > 0 ? literal(loadNote(rows)) : undefined },
+    { note: rows.length > 0 ? literal(loadNote(rows)) : undefined, prose: true },
   );
 }
